@@ -36,8 +36,17 @@ func (m *Migration) observeLoad(ctx context.Context, config map[string]string, t
 		return load, err
 	}
 	load.RefusesOverrides = service.RefusesOverrides(ctx, m.connect, m.connector, config)
-	load.IsTransactional, _ = preflight.ExactlyOnceWorkers(ctx, m.connect) // without an answer, the advice is for Kafka's default
+	load.IsTransactional = m.isTransactional(ctx)
 	return load, nil
+}
+
+// isTransactional reports whether the connector writes in transactions. If the workers do not say, the config decides.
+func (m *Migration) isTransactional(ctx context.Context) bool {
+	enabled, err := preflight.ExactlyOnceWorkers(ctx, m.connect)
+	if err != nil {
+		return m.connectorConfig[mm2config.KeyExactlyOnce] != ""
+	}
+	return enabled
 }
 
 func (m *Migration) quotas(ctx context.Context) capacity.Quotas {

@@ -25,6 +25,9 @@ type paceMeter struct {
 	partitions []*pacedPartition
 	shared     sharedMeter
 	resumed    time.Time // zero if the counts continue those of a proof
+	// isTransactional means that the workers have exactly-once support. The target then has markers and aborted records,
+	// but Connect commits its offsets with the copies. The meter therefore reads those, and counts source offsets.
+	isTransactional bool
 }
 
 type pacedPartition struct {
@@ -35,6 +38,7 @@ type pacedPartition struct {
 	// end is the source's latest readable end offset.
 	end int64
 	// copied is the number of target offsets after base, which leaves out what a proof has found to be no first copy.
+	// For a transactional connector, it is the number of source offsets after counted, which stays at C.
 	copied, base int64
 }
 
@@ -48,6 +52,7 @@ func (m *Migration) newPaceMeter(ctx context.Context, plan *offsetmap.Plan, proo
 		return nil, errors.Join(fmt.Errorf("%w: the journal has no start of plan %s", ErrNotProven, plan.Digest), past.Err)
 	}
 	meter := &paceMeter{m: m, plan: plan}
+	meter.isTransactional = m.isTransactional(ctx)
 	proven := map[offsetmap.TopicPartition]PartitionProof{}
 	if proof == nil {
 		meter.resumed = recorded.FirstResume.At
@@ -62,14 +67,14 @@ func (m *Migration) newPaceMeter(ctx context.Context, plan *offsetmap.Plan, proo
 		if proof != nil && !isCompared {
 			continue
 		}
-		if engine.MayMove(plan, row.TopicPartition.String()) {
+		if engine.MayMove(plan, row.TopicPartition.String()) && !meter.isTransactional {
 			meter.shared.add(row, part, recorded.StartEnds[row.TopicPartition], taskOf[row.TopicPartition.String()])
 			continue
 		}
 		p := &pacedPartition{source: row.TopicPartition, target: partitionOf(row.TargetTopic, row.Partition), task: taskOf[row.TopicPartition.String()]}
 		p.counted, _ = row.Next.Value()
 		p.base, _ = recorded.StartEnds[row.TopicPartition].Value()
-		if isCompared && !part.byLatestValues() {
+		if isCompared && !part.byLatestValues() && !meter.isTransactional {
 			p.written = part.Records + part.Unread
 			p.counted, _ = part.End.Value()
 			p.base += part.Repeated + part.Foreign + part.Early + part.Older
@@ -103,7 +108,7 @@ func (meter *paceMeter) sample(ctx context.Context) (s paceSample, _ error) {
 	}
 	var behind []*pacedPartition
 	for isLast := false; !isLast; {
-		isLast = time.Since(s.sourceAt) >= inFlight
+		isLast = time.Since(s.sourceAt) >= meter.inFlight()
 		var err error
 		if behind, err = meter.readTarget(ctx); err != nil {
 			return s, err
@@ -129,6 +134,14 @@ func (meter *paceMeter) sample(ctx context.Context) (s paceSample, _ error) {
 	return s, err
 }
 
+// inFlight returns how long the newest records may take.
+func (meter *paceMeter) inFlight() time.Duration {
+	if meter.isTransactional {
+		return min(usualLag, meter.m.startWait/6)
+	}
+	return inFlight
+}
+
 func (meter *paceMeter) readSource(ctx context.Context) error {
 	admin := meter.m.source.Admin
 	list := admin.ListEndOffsets
@@ -144,6 +157,9 @@ func (meter *paceMeter) readSource(ctx context.Context) error {
 
 // readTarget returns the partitions that seem to lack records.
 func (meter *paceMeter) readTarget(ctx context.Context) (behind []*pacedPartition, _ error) {
+	if meter.isTransactional {
+		return meter.readCommitted(ctx)
+	}
 	admin := meter.m.target.Admin
 	ends, err := kafkaread.List(ctx, admin, "end offset", admin.ListEndOffsets, distinct(meter.partitions, func(p *pacedPartition) string { return p.target.Topic })...)
 	for _, p := range meter.partitions {
@@ -156,14 +172,44 @@ func (meter *paceMeter) readTarget(ctx context.Context) (behind []*pacedPartitio
 	return behind, err
 }
 
+// readCommitted is readTarget for a transactional connector.
+func (meter *paceMeter) readCommitted(ctx context.Context) (behind []*pacedPartition, _ error) {
+	stored, err := meter.m.storedOffsets(ctx, meter.plan)
+	for _, p := range meter.partitions {
+		next, _ := stored[p.source].Next().Value()
+		p.copied = max(p.copied, next-p.counted)
+		if p.lag() > 0 {
+			behind = append(behind, p)
+		}
+	}
+	return behind, err
+}
+
+// skipGaps counts the source offsets before the first waiting record as copied. Connect's offset never passes a last marker.
+func (meter *paceMeter) skipGaps(ctx context.Context, p *pacedPartition) error {
+	waiting := p.end
+	_, err := meter.fetcher.Read(ctx, p.source, p.counted+p.copied, p.end, meter.reading(), func(r *kgo.Record) bool {
+		waiting = r.Offset
+		return false
+	})
+	p.copied = waiting - p.counted
+	return err
+}
+
+func (meter *paceMeter) reading() kafkaread.Reading {
+	return kafkaread.Reading{Isolation: kafkaread.Level(meter.plan.Body.Isolation), Compacted: true, Bytes: 256 << 10}
+}
+
 // count counts a partition's new records, because transaction markers and aborted records have offsets too.
 // If the first records have no gaps and no transaction, it takes the remaining offsets as records.
 func (meter *paceMeter) count(ctx context.Context, p *pacedPartition) error {
+	if meter.isTransactional {
+		return meter.skipGaps(ctx, p)
+	}
 	const enough = 100
 	var records int64
 	isPlain := true
-	reading := kafkaread.Reading{Isolation: kafkaread.Level(meter.plan.Body.Isolation), Compacted: true, Bytes: 256 << 10}
-	_, err := meter.fetcher.Read(ctx, p.source, p.counted, p.end, reading, func(r *kgo.Record) bool {
+	_, err := meter.fetcher.Read(ctx, p.source, p.counted, p.end, meter.reading(), func(r *kgo.Record) bool {
 		isPlain = isPlain && r.Offset == p.counted+records && !r.Attrs.IsTransactional()
 		records++
 		return !isPlain || records < enough

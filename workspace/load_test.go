@@ -2,17 +2,22 @@ package workspace_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/workspace"
+	"github.com/flinkmm2/flinkmm2/workspace/workspacetest"
 )
 
 func TestDryRunsGiveTheRateTheHeapAndTheTuning(t *testing.T) {
@@ -42,7 +47,15 @@ func TestDryRunsGiveTheRateTheHeapAndTheTuning(t *testing.T) {
 }
 
 func TestMeasurePace_CountsNeitherMarkersNorAbortedRecords(t *testing.T) {
-	f := startJob(t)
+	t.Parallel()
+	t.Run("plain workers", func(t *testing.T) { measurePace(t, startJob(t)) })
+	t.Run("exactly-once workers", func(t *testing.T) {
+		measurePace(t, startJob(t, workspacetest.WithWorker(connecttest.WithExactlyOnce())))
+	})
+}
+
+func measurePace(t *testing.T, f *fixture) {
+	t.Helper()
 	setup := f.setup()
 	setup.Isolation = offsetmap.ReadCommitted
 	f.initialize(setup)
@@ -59,5 +72,18 @@ func TestMeasurePace_CountsNeitherMarkersNorAbortedRecords(t *testing.T) {
 	f.must(err)
 	if pace, err := steps.MeasurePace(t.Context(), done.Plan, done.Proof); err != nil || !pace.CaughtUp || pace.Lag != 0 {
 		t.Errorf("got %v and %q, want no lag", err, pace)
+	}
+
+	workers, err := connectrest.New(f.Connect)
+	f.must(err)
+	defer workers.CloseIdleConnections()
+	f.must(workers.Stop(t.Context(), done.Plan.Body.Connector.Name))
+	_, err = workers.AwaitStopped(t.Context(), done.Plan.Body.Connector.Name)
+	f.must(err)
+	f.must(f.client(f.Source).ProduceSync(t.Context(), kgo.StringRecord("b")).FirstErr())
+	steps, err = f.open(migration.WithStartTimeout(100 * time.Millisecond)).Steps(t.Context())
+	f.must(err)
+	if pace, err := steps.MeasurePace(t.Context(), done.Plan, done.Proof); !errors.Is(err, migration.ErrNoProgress) || pace.Lag != 1 {
+		t.Errorf("got %v and %q, want a lag of one record", err, pace)
 	}
 }
