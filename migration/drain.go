@@ -304,7 +304,7 @@ func (d *drain) awaitCommits(ctx context.Context, ends map[offsetmap.TopicPartit
 		if len(awaited) > 0 && !announced {
 			announced = true
 			names := distinct(awaited, func(l readers.Lag) string { return l.Group })
-			m.log.InfoContext(ctx, LogWait, "for", groupList(names)+" to commit "+what, "duration", d.limit, "limit", true)
+			m.log.InfoContext(ctx, LogWait, "for", groupList(names)+" to commit "+what, "duration", d.limit, "limit", true, "name", history.OpDrain)
 		}
 		return err == nil && len(awaited) == 0, err
 	})

@@ -96,7 +96,7 @@ func (j *runningJob) wantHaltInStatus(plan *offsetmap.Plan) {
 	j.Helper()
 	status, err := j.process().Status(j.Context(), plan)
 	j.must(err)
-	if j.connectorState() != connectrest.StateStopped || !strings.Contains(fmt.Sprint(status.Why), "group billing has not committed") {
+	if j.connectorState() != connectrest.StateStopped || !strings.Contains(status.Next.Why, "group billing has not committed") {
 		j.Errorf("the connector is %s, and the status is %+v; want STOPPED, and the group's name", j.connectorState(), status)
 	}
 }

@@ -24,7 +24,6 @@ func adviseCutover(ctx context.Context, again hint.Step, done *migration.Cutover
 	_, refused := errors.AsType[*migration.RefusedError](err)
 	found, blocked := errors.AsType[*offsetmap.BlockedError](err)
 	failedTrial := blocked && slices.ContainsFunc(found.Findings, func(f offsetmap.Finding) bool { return f.Check == checkid.ConnectorTrial })
-	undrained := blocked && slices.ContainsFunc(found.Findings, func(f offsetmap.Finding) bool { return f.Check == checkid.BoundaryDrain })
 	copying := done.Plan != nil && !stopped
 	hasOwnAdvice := kind == hint.Waiting || copying
 	approved := slices.Contains(again, "--approve")
@@ -33,7 +32,7 @@ func adviseCutover(ctx context.Context, again hint.Step, done *migration.Cutover
 	switch {
 	case errors.Is(err, ErrUnapproved):
 		return hint.Next(err, "%s, after you have reviewed the plan", hint.Step{"cutover", "--approve", done.Plan.Digest})
-	case undrained && done.Plan != nil:
+	case haltedInDrain(done, err):
 		return hint.Next(err, "%s, "+hint.WaitOrWaive, again)
 	case errors.Is(err, migration.ErrJobFailed):
 		return hint.Next(err, "{run:cutover --dry-run}, after you have restarted the job, and set flink.job and flink.rest if they have changed")
@@ -56,6 +55,12 @@ func adviseCutover(ctx context.Context, again hint.Step, done *migration.Cutover
 		return hint.Next(err, "{run:plan --replace}, after you fix the cause; then {run:cutover}")
 	}
 	return hint.Next(err, "%s, after you fix the cause", again)
+}
+
+// haltedInDrain reports whether a cutover has stopped the job, and its drain has not finished in time.
+func haltedInDrain(done *migration.CutoverResult, err error) bool {
+	found, blocked := errors.AsType[*offsetmap.BlockedError](err)
+	return blocked && done.Plan != nil && slices.ContainsFunc(found.Findings, func(f offsetmap.Finding) bool { return f.Check == checkid.BoundaryDrain })
 }
 
 // adviseRehearsal gives an error its own next step. The usual steps, such as a rollback, would

@@ -119,8 +119,8 @@ func (n *initializer) runChecks(ctx context.Context) (_ []offsetmap.Finding, err
 // concernsUnknownTarget reports whether a finding is about a topic that was checked under a name that is only a guess.
 func (n *initializer) concernsUnknownTarget(f offsetmap.Finding) bool {
 	seenInRecords := func(r assess.Reason) bool { return r.Check == f.Check && r.Scope == f.Scope }
-	// The checks of the source do not use the target's name.
-	if strings.HasPrefix(f.Check, "source/") || slices.ContainsFunc(n.found.Assessment.Reasons, seenInRecords) {
+	// The checks of the source do not use the target's name, and moved keys were seen in the copies.
+	if strings.HasPrefix(f.Check, "source/") || config.NeedsDrain(f) || slices.ContainsFunc(n.found.Assessment.Reasons, seenInRecords) {
 		return false
 	}
 	if f.Check == checkid.FlinkNotReplaced && len(n.unknownTargets) > 0 {

@@ -106,6 +106,12 @@ func (s Set) Cutover(ctx context.Context, o CutoverOptions) ([]Result[*CutoverRe
 	if slices.ContainsFunc(c.results, fallsBehind) {
 		return c.results, hint.Next(failure(c.results), "[[Set.DryRunUpdate||{run:update --dry-run}]], after you change the config; when the update is applied, continue with {again}")
 	}
+	isUndrained := func(r Result[*CutoverResult]) bool {
+		return r.Value != nil && haltedInDrain(&r.Value.CutoverResult, r.Err)
+	}
+	if slices.ContainsFunc(c.results, isUndrained) {
+		return c.results, hint.Next(failure(c.results), "{again}, "+hint.WaitOrWaive)
+	}
 	if c.hasFailed() { // the report of a failure must not wait for the servers
 		return c.results, hint.Next(failure(c.results), "{again}, which continues after you fix the cause; if the fix changes a draft, or you roll back, "+setDryRun)
 	}

@@ -100,8 +100,10 @@ func (a *app) withRetry(f rollbackFlags, plan *offsetmap.Plan, err error) error 
 		a.retry = f.with("--rewrite-savepoint", f.NewSavepoint)
 	case f.Group != "":
 		a.retry = f.with("--commit-group", f.Group)
-	default:
+	case f.form != "":
 		a.retry = f.with("--form", f.form)
+	default:
+		a.retry = []string{"rollback"}
 	}
 	return err
 }

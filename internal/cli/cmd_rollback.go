@@ -81,7 +81,7 @@ commands that resume the previous replicator there.
 rollback writes to Connect, to state.dir/journal.jsonl and, after a start, to
 state.dir/boundary.json. Another plan's boundary.json is kept under a new name. rollback
 never starts Flink or resumes the connector. Afterwards, the plan cannot be applied or
-started again. Only waivers of checks that begin with rollback/ apply here.`,
+started again. Only waivers of boundary/drain and of the rollback/ checks apply here.`,
 		"start Flink as the output describes; or {program} -f migration.yaml plan --replace, to try the cutover again",
 		func(ctx context.Context) error { return a.rollback(ctx, to) })
 	to.add(cmd)

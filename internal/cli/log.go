@@ -72,7 +72,7 @@ func (r router) warnOfHeap(need session.HeapNeed) {
 	}
 }
 
-// printNamed prints only warnings, requests to the operator, and the beginning and the end of a pause.
+// printNamed prints only warnings, requests to the operator, drains, and the beginning and the end of a pause.
 // Routine lines of many migrations would hide those.
 func (r router) printNamed(record slog.Record) {
 	r.shared.mu.Lock()
@@ -89,6 +89,9 @@ func (r router) printNamed(record slog.Record) {
 		r.note("warning: %s: %s", r.name, sentence(record))
 	case change == journal.OpStopJob, change == journal.OpResume:
 		term.Tell(r.asides(), r.name+": "+cutoverChanges[change])
+	case change == history.OpDrain && record.Message == migration.LogWait: // it can take minutes
+		attrs := attrsOf(record)
+		term.Tell(r.asides(), fmt.Sprintf("%s: waiting up to %v for %v", r.name, attrs["duration"], attrs["for"]))
 	case r.sentences && !slices.Contains([]string{"note", "written", "left out"}, label):
 		term.Tell(r.errs, r.name+": "+record.Message)
 	}

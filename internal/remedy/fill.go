@@ -85,6 +85,9 @@ func (f Filler) fillScope(text, scope string) string {
 	if _, err := strconv.Atoi(scope); err != nil { // a numeric scope is a count
 		values["<TRANSACTIONAL-ID>"] = scope
 	}
+	if group, isGroup := strings.CutPrefix(scope, "group/"); isGroup {
+		values["<CONSUMER-GROUP>"] = group
+	}
 	place, _, _ := strings.Cut(scope, ":")
 	f.place(values, place, strings.Contains(text, mirrorPartition))
 	return fill(strings.ReplaceAll(text, "<PARTITION>:<COUNT>", "<SCOPE>"), values)

@@ -90,11 +90,16 @@ func worded(findings []offsetmap.Finding, reader hint.Reader) []string {
 	for i, f := range findings {
 		causedByStart := f.Check == checkid.ConnectorState || strings.HasPrefix(f.Check, "offsets/")
 		entry, _ := catalog.Lookup(f.Check)
+		isDrain := f.Check == checkid.BoundaryDrain || f.Check == checkid.BoundaryKeyOrder
 		switch {
 		case onlyStarted && causedByStart:
 			continue
 		case f.Unmade && slices.Contains(abortingChecks, f.Check):
 			entry.Remedy = retryRemedy
+		case isDrain && f.Severity == offsetmap.Warn && f.Accepted == nil && !f.Unmade: // it only announces the drain
+			continue
+		case f.Check == checkid.BoundaryDrain && f.Scope == "hidden-groups":
+			entry.Remedy = hiddenGroupsRemedy
 		case f.Check == checkid.FlinkNotReplaced:
 			entry.Remedy = cmp.Or(sinkRemedies[f.Scope], sourceRemedy)
 		case f.Check == checkid.WorkerVersion && f.Severity == offsetmap.Block:
@@ -135,6 +140,8 @@ func versionRemedy(f offsetmap.Finding) string {
 			"start a separate Connect cluster with its own group.id and internal topics, and give its address in {set:connect.urls}."
 	}
 }
+
+const hiddenGroupsRemedy = `Allow this user to describe the group "*" on the target, as {run:acls} shows. With a waiver, only the visible groups are awaited.`
 
 const producerSizeRemedy = `Set "<SCOPE>" in the connector's config to the size that the finding asks for. If you know that the largest record fits, waive the scope.`
 

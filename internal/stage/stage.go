@@ -32,6 +32,7 @@ func Of(f Facts) Status {
 	s.Blockers = j.blockers(s.Goal)
 	s.Why = append(s.Why, j.notes(s)...)
 	s.Next = j.next(s)
+	s.Next.Why += j.unfinishedDrain(s)
 	s.IdleSince = j.idleSince(s)
 	return s
 }
@@ -267,15 +268,21 @@ func (j *judge) notes(s Status) (notes []string) {
 		why, _ := j.pendingCutover()
 		notes = append(notes, why)
 	}
-	if drain := j.Journal.Drain; drain != nil && (s.Stage == Applied || s.Stage == RollingBack) {
-		switch at := offsetmap.At(drain.At); drain.Phase {
-		case journal.PhaseBegin:
-			notes = append(notes, fmt.Sprintf("the drain began at %s, and waits until the target's consumers have committed the last records", at))
-		case journal.PhaseFailed:
-			notes = append(notes, fmt.Sprintf("the drain halted at %s: %s; the next step waits again, unless you waive %s", at, drain.Detail, checkid.BoundaryDrain))
-		}
-	}
 	return notes
+}
+
+// unfinishedDrain returns what the next step's reason has to add about a drain, or "".
+func (j *judge) unfinishedDrain(s Status) string {
+	drain := j.Journal.Drain
+	waits := s.Stage == Applied || s.Stage == RollingBack
+	switch {
+	case drain == nil || !waits || drain.Phase == journal.PhaseDone:
+		return ""
+	case drain.Phase == journal.PhaseBegin:
+		return fmt.Sprintf(". The drain began to wait for the target's consumers at %s", offsetmap.At(drain.At))
+	default:
+		return fmt.Sprintf(". The drain has halted: %s. It waits again, unless you waive %s", drain.Detail, checkid.BoundaryDrain)
+	}
 }
 
 // idleSince returns since when nothing has been copying, or the zero time.

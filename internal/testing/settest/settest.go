@@ -39,6 +39,7 @@ type Env struct {
 	mu       sync.Mutex
 	produced map[string]int // records in each partition, by topic
 	busy     map[string]bool
+	keyed    bool
 }
 
 // Start starts the servers and the load, which end with the test.
@@ -132,7 +133,11 @@ func (e *Env) produce(topic string, n int) {
 	var records []*kgo.Record
 	for range n {
 		for p := range int32(Partitions) {
-			records = append(records, &kgo.Record{Topic: topic, Partition: p, Value: []byte(value(topic, p, e.produced[topic]))})
+			r := &kgo.Record{Topic: topic, Partition: p, Value: []byte(value(topic, p, e.produced[topic]))}
+			if e.keyed {
+				r.Key = fmt.Appendf(nil, "key-%d", p)
+			}
+			records = append(records, r)
 		}
 		e.produced[topic]++
 	}
