@@ -223,11 +223,10 @@ func (c *Case) jobTransactionsAreChecked(target string) bool {
 	if len(preparedBy(c.Question.Sinks)) > 0 && !s.targetSupport.LacksTransactions {
 		return true
 	}
-	isCleanStop := c.Question.Kind == flinkstate.KindStopWithSavepoint
-	if isCleanStop && !c.Question.sinkIsTransactional() {
-		return true
-	}
 	found, searched := s.Delivery.Get()
+	if c.Question.Kind == flinkstate.KindStopWithSavepoint && !c.Question.sinkIsTransactional() {
+		return searched // if the sink's state could not be read, boundary/unproven reports the hidden records
+	}
 	for tp, d := range found {
 		if c.measured[tp].TargetTopic == target && d.Outcome != Delivered && d.Outcome != NothingBefore {
 			return false

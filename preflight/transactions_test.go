@@ -76,6 +76,17 @@ func TestATransactionThatTheOldJobLeftOnTheTargetBlocks(t *testing.T) {
 	l.wantDetail(l.one("target/open-transaction"), "last stable offset 4 is 2 below the end offset 6", "from offset 4") // 5 is a marker
 }
 
+func TestASharedTargetDoesNotCoverATransactionThatMayHoldTheJobsRecords(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, setup{})
+	defer l.openOn(l.target, "fl-0-9", "orders", 0, 4)()
+	l.question.Acceptances = []offsetmap.Acceptance{offsetmap.SharedTarget("orders")}
+	l.probe.Delivery = nil // nothing shows that the target has the job's last records
+	if f := l.one("target/open-transaction"); f.Severity != offsetmap.Block {
+		t.Errorf("got %s, want it to block", f)
+	}
+}
+
 // A waiver for one known writer does not cover the partition's other writers.
 func TestOneWritersAcceptedTransactionLetsNoOtherThrough(t *testing.T) {
 	t.Parallel()

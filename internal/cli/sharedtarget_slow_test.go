@@ -3,8 +3,13 @@
 package cli
 
 import (
+	"bytes"
+	"errors"
+	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -89,4 +94,67 @@ func TestSharedTargets_TheWaiversOfEarlierReleasesStillWork(t *testing.T) {
 	}
 	h.wantHealthy(path)
 	h.wantOnce(east)
+}
+
+func TestSharedTargets_ATransactionThatIsOpenAtTheStopOnlyDelaysTheCutover(t *testing.T) {
+	t.Parallel()
+	h := newSalesHub(t)
+	east, _, path := h.addSharedMigration()
+	slow := &salesProducer{name: "slow", client: h.client(h.Target, kgo.TransactionalID("slow"), kgo.TransactionTimeout(10*time.Minute))}
+	h.must(errors.Join(slow.client.BeginTransaction(), slow.write(t.Context(), 1)))
+	digest := regexp.MustCompile(`sha256:\w{64}`).FindString(h.run(path, 0, "cutover --dry-run"))
+
+	commit := sync.OnceValue(func() error { return slow.client.EndTransaction(t.Context(), kgo.TryCommit) })
+	errs := &triggeredOutput{text: "the open transactions in sales", do: commit}
+	var out bytes.Buffer
+	if status := run(t.Context(), []string{"-f", path, "cutover", "--by", "li", "--approve", digest}, &out, errs); status != 0 || !errs.seen.Load() {
+		t.Fatalf("status %d, want 0 after a wait (%t):\n%s", status, errs.seen.Load(), &out)
+	}
+	h.must(commit())
+	h.wantOnce(east)
+}
+
+// A triggeredOutput calls do when a text is written to it.
+type triggeredOutput struct {
+	text string
+	do   func() error
+	seen atomic.Bool
+}
+
+func (o *triggeredOutput) Write(p []byte) (int, error) {
+	if !bytes.Contains(p, []byte(o.text)) {
+		return len(p), nil
+	}
+	o.seen.Store(true)
+	return len(p), o.do()
+}
+
+func TestSharedTargets_WithTheJobsOfTwoRegions(t *testing.T) {
+	t.Parallel()
+	h := newSalesHub(t)
+	// The offsets of the northern job also fit the eastern cluster.
+	east, north := h.addRegion("east", 400), h.addRegion("north", 20)
+	eastJob, northJob := h.addJob(east), h.addJob(north)
+	for _, region := range []*salesProducer{east, north} { // only records from a job's lifetime show another producer
+		extra := &salesProducer{name: "more of " + region.name, client: region.client}
+		h.must(extra.write(t.Context(), 20))
+	}
+	h.must(errors.Join(eastJob.CatchUp(t.Context()), northJob.CatchUp(t.Context())))
+	h.ShareCluster(eastJob, northJob)
+	dir := h.Set.Dir
+	h.initialize(dir, east, "--all --flink "+eastJob.URL)
+	h.initialize(dir, north, "--all --flink "+eastJob.URL)
+	h.attest(filepath.Join(dir, "shared.yaml"))
+	h.share(h.file("sales"))
+	h.share(h.file("sales-2"))
+
+	_, result := h.approve(dir, "cutover")
+	wantInOutput(t, result, `^sales +The cutover is done and proven`, `^sales-2 +The cutover is done and proven`)
+	h.wantHealthy(dir)
+	h.rollBack(h.file("sales-2"), northJob)
+	h.must(errors.Join((&salesProducer{name: "later", client: north.client}).write(t.Context(), 1), northJob.CatchUp(t.Context())))
+	h.wantHealthy(h.file("sales"))
+	h.rollBack(h.file("sales"), eastJob)
+	h.wantOnce(east)
+	h.wantOnce(north)
 }

@@ -239,36 +239,6 @@ func TestSharedTargets_WithALocalProducer(t *testing.T) {
 	wantInOutput(t, h.run(path, 2, "cutover --dry-run"), `sharedTargets\[0\]: the connector writes to no topic sale: .*\(sales\)`)
 }
 
-func TestSharedTargets_WithTheJobsOfTwoRegions(t *testing.T) {
-	t.Parallel()
-	h := newSalesHub(t)
-	// The offsets of the northern job also fit the eastern cluster.
-	east, north := h.addRegion("east", 400), h.addRegion("north", 20)
-	eastJob, northJob := h.addJob(east), h.addJob(north)
-	for _, region := range []*salesProducer{east, north} { // only records from a job's lifetime show another producer
-		extra := &salesProducer{name: "more of " + region.name, client: region.client}
-		h.must(extra.write(t.Context(), 20))
-	}
-	h.must(errors.Join(eastJob.CatchUp(t.Context()), northJob.CatchUp(t.Context())))
-	h.ShareCluster(eastJob, northJob)
-	dir := h.Set.Dir
-	h.initialize(dir, east, "--all --flink "+eastJob.URL)
-	h.initialize(dir, north, "--all --flink "+eastJob.URL)
-	h.attest(filepath.Join(dir, "shared.yaml"))
-	h.share(h.file("sales"))
-	h.share(h.file("sales-2"))
-
-	_, result := h.approve(dir, "cutover")
-	wantInOutput(t, result, `^sales +The cutover is done and proven`, `^sales-2 +The cutover is done and proven`)
-	h.wantHealthy(dir)
-	h.rollBack(h.file("sales-2"), northJob)
-	h.must(errors.Join((&salesProducer{name: "later", client: north.client}).write(t.Context(), 1), northJob.CatchUp(t.Context())))
-	h.wantHealthy(h.file("sales"))
-	h.rollBack(h.file("sales"), eastJob)
-	h.wantOnce(east)
-	h.wantOnce(north)
-}
-
 func TestSharedTargets_WithNewCopiesOfTwoRegions(t *testing.T) {
 	t.Parallel()
 	h := newSalesHub(t)

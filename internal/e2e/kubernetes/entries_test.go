@@ -307,3 +307,16 @@ func TestEntries_HaveTheirOwnSourceConfigAndWaivers(t *testing.T) {
 	matches(t, watcher.log(), "!warning")
 	r.CheckCopy("orders", r.Target, "orders")
 }
+
+func TestEntries_ShareATargetTopic(t *testing.T) {
+	r := newReleaseWithoutApply(t)
+	flink := r.AddJob("orders")
+	r.Idle("orders")
+	for range 20 {
+		r.WriteForeign("orders")
+	}
+	r.set("orders", "flink: {rest: %q, job: orders}", flink.URL)
+	r.run("orders draft", 3, `sharedTargets: \["orders"\]`)
+	r.set("orders", "sharedTargets: [orders]")
+	r.run("orders draft", 0, "for orders, by sharedTargets")
+}

@@ -26,6 +26,7 @@ func unattendedCases() []jobCase {
 			load: load{partitions: 2, transactional: true}, do: stateTheIsolationLevel,
 		},
 		{name: "second-job", do: cancelTheSecondJob},
+		{name: "shared-target", load: load{partitions: 2}, do: shareTheTarget},
 		{name: "from-latest", job: flinklab.Copy{FromLatest: true}, load: load{partitions: 3, quiet: true}, do: wakeTheQuietPartition},
 		{name: "restart-loop", job: flinklab.Copy{Kind: flinklab.Poisoned}, load: load{partitions: 1}, do: migrateFromTheGroup},
 	}
