@@ -48,7 +48,7 @@ containers: ## the module internal/e2e: images, manifests and part of the fault 
 
 kubernetes: ## the Helm chart as a service, and upgrades from the released chart, on a real cluster (root, containerd; see internal/testing/helmchart/doc.go)
 	@.ci/kubernetes-tools.sh >/dev/null
-	@go test -C internal/testing/helmchart -tags kubernetes -count=1 -v -timeout 0 -parallel 6 $(TESTFLAGS)
+	@go test -C internal/testing/helmchart -tags kubernetes -count=1 -v -timeout 0 -parallel 7 $(TESTFLAGS)
 
 images: ## build the chart's two images, push them to REGISTRY, and print their values (Docker, curl; see docker/mm2/README.md)
 	@docker/images.sh '$(REGISTRY)'
@@ -130,7 +130,7 @@ yarn: ## cut over three applications on real YARN and HDFS, a job in its own pro
 	@go test -C internal/testing/alljobs -tags e2e,yarn -count=1 -v -timeout 40m -run 'YARN|OwnProcess|Chain|Compacted' $(TESTFLAGS)
 
 secured: ## follow the manual from acls to a rollback on Kafka 2.4 and 2.8 with logins, and break those logins (JDK 17, Maven)
-	@go test -C internal/testing/alljobs -tags e2e,secured -count=1 -v -timeout 75m -run '^TestSecured(Pauses|Logins|Quotas|Status)' $(TESTFLAGS)
+	@go test -C internal/testing/alljobs -tags e2e,secured -count=1 -v -timeout 75m -run '^TestSecured(Pauses|Logins|Quotas|Status|ExactlyOnce)' $(TESTFLAGS)
 
 service: ## take a directory of connectors in service through their faults and repairs, on two real workers and three brokers (Java 17, Maven, Prometheus)
 	@go test -C internal/testing/alljobs -tags e2e,service -count=1 -v -timeout 75m -run '^Test(ConnectorsInService|VerdictsWithReplicas|DamagedCopies|TasksOfAnOperator)$$' $(TESTFLAGS)

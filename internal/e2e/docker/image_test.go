@@ -44,6 +44,7 @@ func TestImageRefusesInvalidSettings(t *testing.T) {
 		{name: "the port is no number", change: map[string]string{"CONNECT_REST_PORT": "rest"}, want: []string{"CONNECT_REST_PORT is no port"}},
 		{name: "the port is too large", change: map[string]string{"CONNECT_REST_PORT": "65536"}, want: []string{"CONNECT_REST_PORT is no port"}},
 		{name: "the port is Kubernetes' own variable of a Service", change: map[string]string{"CONNECT_REST_PORT": "tcp://10.0.0.9:8088"}, want: []string{"CONNECT_REST_PORT is no port"}},
+		{name: "exactly-once is not a stage", change: map[string]string{"CONNECT_EXACTLY_ONCE": "true"}, want: []string{"CONNECT_EXACTLY_ONCE must be"}},
 		{name: "the agent is missing", image: images.Bare, change: map[string]string{"JMX_EXPORTER_PORT": "18088"}, want: []string{"no jmx_prometheus_javaagent*.jar is in /opt/kafka/libs"}},
 		{name: "the agent's port is no number", change: map[string]string{"JMX_EXPORTER_PORT": "0"}, want: []string{"JMX_EXPORTER_PORT is no port"}},
 		{name: "two listeners on one port", change: map[string]string{"JMX_EXPORTER_PORT": "8088"}, want: []string{"must be two ports"}},

@@ -48,6 +48,8 @@ type secured struct {
 	flink   *flinklab.Session
 	secrets map[string]string // of the workers' config provider
 	door    *door
+	// workerSettings are added to those of the worker. After its start, they are all of its settings.
+	workerSettings lab.Properties
 }
 
 // newSecured starts the brokers. An empty version is the newest release.
@@ -192,6 +194,8 @@ func (s *secured) startJobs(jobs ...*job) {
 			worker[prefix+key] = value
 		}
 	}
+	maps.Copy(worker, s.workerSettings)
+	s.workerSettings = worker
 	s.Worker = s.StartWorker(s.t, lab.WorkerOptions{Group: "connect", Properties: worker, OffsetFlushInterval: time.Minute})
 
 	s.flink = flinklab.StartSession(s.t, flinklab.Flink1Tables)

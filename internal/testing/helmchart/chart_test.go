@@ -13,7 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
 )
 
-// TestChart runs six releases at the same time, because each spends most of its time waiting. The last scenario needs the cluster for itself.
+// TestChart runs seven releases at the same time, because each spends most of its time waiting. The last scenario needs the cluster for itself.
 //
 // A release calls t.Parallel only once it has a connector. The group of empty workers is found only if no other group
 // on the target seems empty, and an approval is refused if that has changed since its draft.
@@ -34,6 +34,7 @@ func TestChart(t *testing.T) {
 		"helm":            func(t *testing.T) { runService(t, c, "helm", helmSync) },
 		"kubectl":         func(t *testing.T) { runService(t, c, "kubectl", kubectlSync) },
 		"operations":      func(t *testing.T) { runOperations(t, c.newTenant(t)) },
+		"exactly-once":    func(t *testing.T) { runExactlyOnce(t, c.newTenant(t)) },
 		"upgrade-service": func(t *testing.T) { upgradeService(t, shared) },
 		"upgrade-during":  func(t *testing.T) { upgradeDuringMigration(t, shared) },
 		"upgrade-after":   func(t *testing.T) { upgradeAfterMigration(t, shared) },

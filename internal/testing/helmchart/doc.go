@@ -18,13 +18,14 @@
 //
 // # Scenarios
 //
-// The first six scenarios are releases that run at the same time, and replace exactly-once Flink jobs under load.
+// The first seven scenarios are releases that run at the same time, and replace exactly-once Flink jobs under load.
 //
 //   - helm changes only by commits to one values file, and applies each with the options that Flux uses. Its pods have
 //     a user id like those of OpenShift. service_test.go lists the steps, from the install to the end of a copy.
 //   - kubectl does the same with helm template and kubectl apply. It prunes nothing, as Argo CD does.
 //   - operations commits the values of its draft. It then meets a second cutover after an added topic, a skipped record,
 //     a rotated Secret, a lost name, a deleted state topic, a removed last entry, and a move to other workers.
+//   - exactly-once turns on workers.exactlyOnce while a connector runs, replaces a job, and kills the worker of its task.
 //   - upgrade-service upgrades a release of commit 58bca5b2, and commits the values that the status then offers.
 //   - upgrade-during halts a cutover on the released chart, with values-production.yaml, SASL_SSL and HTTPS. It
 //     upgrades the chart and then the image, and approves the plan.

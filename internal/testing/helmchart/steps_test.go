@@ -46,7 +46,10 @@ type connector struct {
 	Info   struct{ Config map[string]string }
 	Status struct {
 		Connector struct{ State string }
-		Tasks     []struct{ State string }
+		Tasks     []struct {
+			State  string
+			Worker string `json:"worker_id"`
+		}
 	}
 }
 

@@ -1,0 +1,242 @@
+//go:build e2e && secured
+
+package alljobs
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// A onceCopy is an exactly-once job on two workers with exactly-once support. It reads with
+// read_uncommitted, so its connector cannot require that support.
+type onceCopy struct {
+	*secured
+	job     *job
+	name    string
+	connect *connectrest.Client
+	second  *lab.Worker
+}
+
+func TestSecuredExactlyOnce(t *testing.T) {
+	s := newSecured(t, "", oldestKafka)
+	defer s.holdServers()
+	// The delay keeps the task of a frozen worker from being replaced, which would fence it.
+	s.workerSettings = lab.Properties{
+		"exactly.once.source.support": "enabled", "session.timeout.ms": "6000", "heartbeat.interval.ms": "1000", "scheduled.rebalance.max.delay.ms": "30000",
+	}
+	c := &onceCopy{secured: s, name: "copy-payments", job: &job{Copy: flinklab.Copy{From: "payments", Guarantee: offsetmap.SinkExactlyOnce}}}
+	s.prepare(tick, c.job)
+	s.startJobs(c.job)
+	var err error
+	c.connect, err = connectrest.New(s.Worker.RESTURL)
+	must(t, err)
+
+	c.cutOver()
+	c.skipRecord()
+	c.stopWithFrozenWorker()
+	c.repairGap()
+	c.copyFromOtherCluster()
+}
+
+func (c *onceCopy) file() string { return filepath.Join(dirOf(c.job), "migration.yaml") }
+
+// update approves an update, and returns the output of its dry run.
+func (c *onceCopy) update(status int, flags ...string) output {
+	c.t.Helper()
+	args := append([]string{"-f", c.file(), "update"}, flags...)
+	draft := c.run(0, append(args, "--dry-run")...)
+	c.run(status, append(args, "--by", "li", "--approve", c.digest(draft))...)
+	return draft
+}
+
+func (c *onceCopy) awaitTask(what string, is func(connectrest.TaskStatus) bool) {
+	await(c.t, what, func() bool {
+		status, err := c.connect.Status(c.t.Context(), c.name)
+		return err == nil && slices.ContainsFunc(status.Tasks, is)
+	})
+}
+
+// wantLagSince requires an exact lag that includes a record that was written before a moment.
+func (c *onceCopy) wantLagSince(moment time.Time) {
+	c.t.Helper()
+	least := time.Since(moment).Truncate(time.Second).Seconds()
+	got := decode[struct {
+		LagSeconds      float64
+		LagIsUpperBound bool
+	}](c.t, []byte(c.run(anyStatus, "-f", c.file(), "status", "-o", "json").stdout))
+	if got.LagSeconds == 0 || got.LagSeconds < least || got.LagIsUpperBound {
+		c.t.Errorf("the status has %+v, want an exact lag of at least %v s", got, least)
+	}
+}
+
+// cutOver first meets a denial of the connector's transactional id, which the trial connectors do not use.
+func (c *onceCopy) cutOver() {
+	c.describe(c.job)
+	c.edit(c.file(), "flushTimeout: 30s", "flushTimeout: 2s")
+	c.says(output{stdout: c.read(filepath.Join(dirOf(c.job), "connector.json"))}, `"exactly.once.support": "requested"`)
+	c.says(c.run(0, "-f", directory, "acls", "--missing"), "no missing ACLs")
+
+	denial := func(action string) {
+		lab.RunScripts(c.t, strings.Fields("kafka.admin.AclCommand --force --bootstrap-server "+c.Target.Bootstrap+" "+action+
+			" --deny-principal User:mm2 --operation Write --transactional-id connect-"+c.name+"-0"))
+	}
+	denial("--add")
+	unwaived := c.read(c.file())
+	c.waiveAll(c.run(3, "-f", c.file(), "cutover", "--dry-run"))
+	c.says(c.run(3, c.approval(c.file(), "cutover")...), "the job keeps running", "transactional ids")
+	denial("--remove")
+	c.write(c.file(), unwaived)
+	c.run(0, c.approval(c.file(), "cutover")...)
+	c.run(0, "-f", c.file(), "status")
+	c.checkCount(routesOf(c.job)...)
+}
+
+// waiveAll adds the waivers that a refusal has printed.
+func (c *onceCopy) waiveAll(refusal output) {
+	waivers := strings.Join(regexp.MustCompile(`- \{check: .*\}`).FindAllString(refusal.stderr, -1), "\n  ")
+	waivers = strings.NewReplacer(`by: ""`, "by: li", `reason: ""`, "reason: it is intended").Replace(waivers)
+	c.write(c.file(), c.read(c.file())+"\naccept:\n  "+waivers+"\n")
+}
+
+func (c *onceCopy) stopByHand() {
+	must(c.t, c.connect.Stop(c.t.Context(), c.name))
+	_, err := c.connect.AwaitStopped(c.t.Context(), c.name)
+	must(c.t, err)
+}
+
+// skipRecord follows the advice for a record that the target refuses in the middle of a transaction.
+func (c *onceCopy) skipRecord() {
+	topic := c.job.From
+	admin := kadm.NewClient(client(c.t, c.Target))
+	defer admin.Close()
+	compact := []kadm.AlterConfig{{Name: "cleanup.policy", Value: new("compact")}, {Name: "min.compaction.lag.ms", Value: new("86400000")}}
+	_, err := admin.AlterTopicConfigs(c.t.Context(), compact, topic)
+	must(c.t, err)
+	c.stopByHand()
+	c.load.write(20, topic)
+	withoutKey := &kgo.Record{Topic: topic, Value: []byte(`{"id": 0, "name": "an order without a customer"}`)}
+	must(c.t, c.load.producer.ProduceSync(c.t.Context(), withoutKey).FirstErr())
+	written := time.Now()
+	must(c.t, c.connect.Resume(c.t.Context(), c.name))
+	c.awaitTask("a failed task", func(t connectrest.TaskStatus) bool { return t.State == connectrest.StateFailed })
+	c.wantLagSince(written)
+
+	advice := c.run(0, "-f", c.file(), "update", "--dry-run", "--repair")
+	c.says(advice, "aborts its whole transaction")
+	configFile := filepath.Join(dirOf(c.job), "connector.json")
+	tuned := c.read(configFile)
+	for _, setting := range regexp.MustCompile(`(source\.consumer\.[a-z.]+)\s+to\s+(\w+)`).FindAllStringSubmatch(advice.stdout+advice.stderr, -1) {
+		c.configure(c.name, map[string]string{setting[1]: setting[2]})
+	}
+	c.update(anyStatus, "--repair") // the task fails again, now on that record alone
+	c.waiveAll(c.run(3, "-f", c.file(), "update", "--dry-run", "--repair"))
+	c.write(configFile, tuned)
+	c.update(0, "--repair")
+	c.says(c.run(0, "-f", c.file(), "status"), fmt.Sprint(topic, "-0@", withoutKey.Offset))
+	c.checkCount(routesOf(c.job)...)
+	_, err = admin.AlterTopicConfigs(c.t.Context(), []kadm.AlterConfig{{Name: "cleanup.policy", Value: new("delete")}}, topic)
+	must(c.t, err)
+}
+
+// stopWithFrozenWorker requires that a worker that returns after a stop commits nothing.
+func (c *onceCopy) stopWithFrozenWorker() {
+	c.second = c.StartWorker(c.t, lab.WorkerOptions{Group: "connect", Properties: c.workerSettings})
+	c.configure(c.name, map[string]string{"tasks.max": "2"})
+	c.update(0)
+	c.awaitTask("a task on the second worker", func(t connectrest.TaskStatus) bool {
+		return t.State == connectrest.StateRunning && strings.HasSuffix(c.second.RESTURL, t.WorkerID)
+	})
+	c.checkCount(routesOf(c.job)...)
+	c.second.Suspend(c.t)
+	c.load.write(10, c.job.From)
+	frozen := time.Now()
+	await(c.t, "the workers to miss the frozen one", func() bool { return strings.Contains(c.Worker.Log(), "rebalance delay: 30000") })
+	c.wantLagSince(frozen)
+
+	running := c.read(c.file())
+	c.write(c.file(), regexp.MustCompile(`\nconnector:.*`).ReplaceAllString(running, "\nconnector:\n  state: stopped"))
+	c.update(0)
+	before, err := c.connect.Offsets(c.t.Context(), c.name)
+	must(c.t, err)
+	logged := len(c.second.Log())
+	c.second.Continue(c.t)
+	await(c.t, "the frozen worker to rejoin", func() bool {
+		return strings.Contains(c.second.Log()[logged:], "Finished starting connectors and tasks")
+	})
+	after, err := c.connect.Offsets(c.t.Context(), c.name)
+	must(c.t, err)
+	must(c.t, connectrest.DiffOffsets(before, after))
+	c.t.Logf("the frozen task has met %q", regexp.MustCompile(`ProducerFenced\w+|InvalidProducerEpoch\w+`).FindString(c.second.Log()[logged:]))
+	c.write(c.file(), running)
+	c.update(0)
+	c.checkCount(routesOf(c.job)...)
+}
+
+// repairGap makes the connector skip records, and requires that the repair announces as many duplicates as it writes.
+func (c *onceCopy) repairGap() {
+	const later = 7
+	topic := c.job.From
+	c.load.end(topic)
+	c.stopByHand()
+	c.load.write(10*partitions, topic)
+	ends, err := kadm.NewClient(c.load.producer).ListEndOffsets(c.t.Context(), topic)
+	must(c.t, err)
+	must(c.t, c.connect.AlterOffsets(c.t.Context(), c.name, []connectrest.Offset{{
+		Partition: fmt.Appendf(nil, `{"cluster": "source", "partition": 1, "topic": %q}`, topic),
+		Offset:    fmt.Appendf(nil, `{"offset": %d}`, ends[topic][1].Offset-later-1),
+	}}))
+	must(c.t, c.connect.Resume(c.t.Context(), c.name))
+	await(c.t, "a failed proof", func() bool { return c.run(anyStatus, "-f", c.file(), "watch").status == 7 })
+	c.says(c.update(0, "--repair"), fmt.Sprint(later, " duplicates"))
+	c.load.write(partitions, topic)
+	if got := c.count(routesOf(c.job)); got.duplicated != later {
+		c.t.Errorf("the independent count is %+v, want %d duplicates", got, later)
+	}
+	c.run(0, "-f", c.file(), "status")
+}
+
+// copyFromOtherCluster replaces a job on a worker that belongs to the source, and rolls it back.
+func (c *onceCopy) copyFromOtherCluster() {
+	c.second.Kill(c.t)
+	c.Worker.Kill(c.t)
+	settings := maps.Clone(c.workerSettings)
+	maps.DeleteFunc(settings, func(key, _ string) bool {
+		return !strings.HasPrefix(key, "config.providers") && key != "exactly.once.source.support"
+	})
+	c.Worker = c.StartWorker(c.t, lab.WorkerOptions{Bootstrap: c.Source.Bootstrap, Group: "far", Properties: settings})
+	c.job = &job{Copy: c.job.Copy}
+	c.job.From = "refunds"
+	c.job.Consumer["isolation.level"] = "read_committed"
+	c.prepare(tick, c.job)
+	c.grant(c.run(0, append([]string{
+		"acls", "--topics", c.job.From, "--connect-group", "far", "--connect-topics", "far-configs,far-offsets,far-status",
+	}, loginFlags("tool")...)...).stdout)
+	c.flink.Submit(c.t, c.job.Copy)
+	c.count(routesOf(c.job))
+
+	const file = "far/migration.yaml"
+	c.run(0, append([]string{"-f", file, "init", "--job", "copy-refunds", "--isolation", "read_committed", "--workers-on-source"}, c.initFlags("tool")...)...)
+	c.says(output{stdout: c.read("far/connector.json")}, `"exactly.once.support": "required"`)
+	c.attest(file)
+	c.edit(file, "flushTimeout: 30s", "flushTimeout: 2s")
+	c.run(0, c.approval(file, "cutover")...)
+	c.checkCount(routesOf(c.job)...)
+	c.job.Restore = filepath.Join(c.t.TempDir(), "rollback")
+	c.run(0, "-f", file, "rollback", "--rewrite-savepoint", c.job.Restore, "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted")
+	c.flink.Submit(c.t, c.job.Copy)
+	c.checkCount(routesOf(c.job)...)
+}
