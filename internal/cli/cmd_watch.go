@@ -46,7 +46,7 @@ read_committed, watch waits up to half of --within for open source transactions 
 Partitions that were added after the start, and topics that the connector selected
 later, are compared from their first record.
 
-MirrorMaker 2 delivers at least once, so a worker crash causes duplicates. If there are
+Without exactly-once support, a worker crash causes duplicates. If there are
 more than attest.maxDuplicates, watch exits with status 7 and prints the command that
 acknowledges them: --acknowledge-duplicates N --reason WHY. That records your name,
 raises the limit to exactly N, and watches again. Missing, altered or
