@@ -272,8 +272,8 @@ func (c *Client) awaitStored(ctx context.Context, name string, want []Offset, wi
 // has made its last commit.
 //
 // For a connector that has run, quiet must be at least the worker's
-// offset.flush.timeout.ms (5 s by default). The results and errors are those of
-// [Client.AwaitOffsets].
+// offset.flush.timeout.ms (5 s by default). With a negative quiet, the first complete
+// response is enough. The results and errors are those of [Client.AwaitOffsets].
 func (c *Client) AwaitStableOffsets(ctx context.Context, name string, quiet, within time.Duration) ([]Offset, error) {
 	var last []Offset // not nil after a complete response
 	var since time.Time
@@ -285,6 +285,9 @@ func (c *Client) AwaitStableOffsets(ctx context.Context, name string, quiet, wit
 		got, err := c.withoutRetries().Offsets(ctx, name)
 		if err != nil {
 			return nil, err
+		}
+		if quiet < 0 {
+			last = got
 		}
 		if last == nil {
 			lacks = fmt.Errorf("only one response within %v", within)

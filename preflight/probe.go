@@ -215,7 +215,7 @@ func (p Probe) observeOffsets(ctx context.Context, f *Facts) {
 	if !f.Connector.IsAbsent() {
 		f.Active = p.activeTopics(ctx, p.Connector)
 	}
-	f.Stored = connectorFact(p.storedOffsets(ctx, valueOf(f.Status).Connector.State == connectrest.StateRunning))
+	f.Stored = connectorFact(p.storedOffsets(ctx, valueOf(f.Status)))
 }
 
 // observeSetup reads the worker's plugins, and finds the clusters that the connector's config points to.
@@ -259,8 +259,13 @@ func (p Probe) producerCluster(ctx context.Context, worker offsetmap.Fact[connec
 
 // storedOffsets reads the offsets until two responses are equal. The offsets of a running
 // connector may never stop changing, so the latest of several responses is enough for one.
-func (p Probe) storedOffsets(ctx context.Context, running bool) ([]connectrest.Offset, error) {
-	if running {
+func (p Probe) storedOffsets(ctx context.Context, status connectrest.Status) ([]connectrest.Offset, error) {
+	// With exactly-once support, the offsets change with every poll, and a worker reads all of them again for each response.
+	if len(status.Tasks) > 0 && valueOf(fact(ExactlyOnceWorkers(ctx, p.Connect))) {
+		const firstResponse = -1
+		return p.Connect.AwaitStableOffsets(ctx, p.Connector, firstResponse, stableWithin)
+	}
+	if status.Connector.State == connectrest.StateRunning {
 		latest, err := p.Connect.AwaitStableOffsets(ctx, p.Connector, stableQuiet, 2*time.Second)
 		moving, timedOut := errors.AsType[*connectrest.ReadBackError](err)
 		if !timedOut || ctx.Err() != nil {

@@ -147,6 +147,9 @@ func findConnectGroup(ctx context.Context, m *config.Migration) string {
 		group, err = preflight.FindConnectGroup(ctx, admin, addresses...)
 		return err
 	})
+	if group.State != "Stable" { // a group that rebalances shows no addresses, so it may be another one
+		return ""
+	}
 	return group.ID
 }
 

@@ -32,7 +32,7 @@ type onceCopy struct {
 }
 
 func TestSecuredExactlyOnce(t *testing.T) {
-	s := newSecured(t, "", oldestKafka)
+	s := newSecured(t, oldestKafka, oldestKafka)
 	defer s.holdServers()
 	// The delay keeps the task of a frozen worker from being replaced, which would fence it.
 	s.workerSettings = lab.Properties{
