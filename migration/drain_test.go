@@ -75,9 +75,11 @@ func TestCutover_DrainsWithOneApprovalInAdvance(t *testing.T) {
 func TestCutover_HaltsAtTheLimitOfTheDrain(t *testing.T) {
 	t.Parallel()
 	j := newHashingJob(t)
+	j.request.Acceptances = []offsetmap.Acceptance{{Check: "target/ends-moved", Scope: "orders", By: "li", Reason: "another producer"}}
 	draft := j.draft()
 	// These last records have no key, so only the draft shows that keys move.
 	_, _ = j.process().on("before journal stop-job begin #1", func() { j.send(0, 30, nil) }).killedAt("after journal drain begin #1").cutover(draft)
+	j.target.produce(t, 1, 5) // the other producer does not prolong the drain
 	halted, err := j.process().cutover(draft)
 	const lag = "boundary/drain group/billing: group billing has not committed 30 offsets"
 	j.wantError(err, nil, "nothing is being copied", lag)

@@ -26,6 +26,9 @@ const (
 	Transform Kind = "transform"  // ValueOnly that converts each value to upper case
 )
 
+// Hashing is an [Exact] job that lets the producer choose the partition by the hash of the key.
+const Hashing Kind = "hashing"
+
 // FailsOnClose is a [ValueOnly] job that fails during its stop, after the savepoint is complete.
 const FailsOnClose Kind = "fails-on-close"
 
@@ -74,6 +77,8 @@ type Copy struct {
 	FromLatest bool
 	// CheckpointInterval is one second by default.
 	CheckpointInterval time.Duration
+	// OddLag makes an [Exact] or [Hashing] job hold each record of an odd partition until the record is this old.
+	OddLag time.Duration
 	// Parallelism is 2 by default.
 	Parallelism int
 	// Guarantee is the sink's. By default, at-least-once.
@@ -130,6 +135,7 @@ func (c Copy) arguments() ([]string, error) {
 		"interval=" + strconv.FormatInt(cmp.Or(c.CheckpointInterval, time.Second).Milliseconds(), 10),
 		"parallelism=" + strconv.Itoa(cmp.Or(c.Parallelism, 2)),
 		"latest=" + strconv.FormatBool(c.FromLatest), "second=" + c.SecondTarget, "also=" + c.AlsoTo,
+		"oddLag=" + strconv.FormatInt(c.OddLag.Milliseconds(), 10),
 	}
 	if c.To != "" {
 		args = append(args, "to."+c.From+"="+c.To)

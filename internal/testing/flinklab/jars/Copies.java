@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.flink.api.common.JobID;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.functions.RichMapFunction;
@@ -29,11 +30,14 @@ import org.apache.kafka.clients.producer.ProducerRecord;
  *
  * <p>Arguments are NAME=VALUE: kind, legacy (true or false), name, source, target, from (a,b) or pattern, to.TOPIC (the
  * topic's name on the target), source.KEY and target.KEY (client properties), group, guarantee, parallelism, interval
- * (of checkpoints, ms), restore (a savepoint, or empty), latest (true or false), second (another target, or empty) and
- * also (the topic of a second sink, or empty).
+ * (of checkpoints, ms), restore (a savepoint, or empty), latest (true or false), second (another target, or empty),
+ * also (the topic of a second sink, or empty) and oddLag (how late the odd partitions are copied, ms).
  */
 public final class Copies implements Serializable {
     private static final long serialVersionUID = 1;
+
+    private boolean hashes;
+    private long oddLag;
     /** Brokers allow 15 minutes, and the sink would ask for an hour. */
     private static final String TRANSACTION_TIMEOUT_MS = "600000";
 
@@ -89,7 +93,9 @@ public final class Copies implements Serializable {
         Reader in = legacy ? (Reader) load("Legacy") : new Sources();
         Writer out = (Writer) load(legacy || before(14) ? "Legacy" : "Sinks");
         switch (get("kind")) {
-            case "exact" -> {
+            case "exact", "hashing" -> {
+                hashes = get("kind").equals("hashing");
+                oddLag = Long.parseLong(get("oddLag"));
                 // Kryo cannot copy a ConsumerRecord between chained operators.
                 env.getConfig().enableObjectReuse();
                 DataStream<ConsumerRecord<byte[], byte[]>> records = in.records(env, this);
@@ -211,7 +217,10 @@ public final class Copies implements Serializable {
     }
 
     ProducerRecord<byte[], byte[]> copy(ConsumerRecord<byte[], byte[]> r) {
-        return new ProducerRecord<>(to(r.topic()), r.partition(), r.timestamp(), r.key(), r.value(), r.headers());
+        if (oddLag > 0 && r.partition() % 2 == 1) {
+            LockSupport.parkUntil(r.timestamp() + oddLag);
+        }
+        return new ProducerRecord<>(to(r.topic()), hashes ? null : r.partition(), r.timestamp(), r.key(), r.value(), r.headers());
     }
 
     Properties consumer() {
