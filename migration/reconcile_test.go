@@ -72,6 +72,7 @@ func (g *gate) note(req *http.Request) {
 	defer g.mu.Unlock()
 	what := req.Method + " " + req.URL.Path
 	switch {
+	case strings.HasSuffix(what, "/config/validate"): // that PUT only asks
 	case req.Method != http.MethodGet:
 		g.writes = append(g.writes, what)
 	case !slices.Contains(g.reads, what):

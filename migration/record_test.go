@@ -226,7 +226,7 @@ func TestAJournalThatReturnsOtherEntriesFailsAtOnce(t *testing.T) {
 					t.Errorf("%s: %v", step, err)
 				}
 			}
-			sent := slices.DeleteFunc(g.writes, func(what string) bool { return strings.HasSuffix(what, "/validate") })
+			sent := g.writes
 			if all, err := w.journal.Read(t.Context()); err != nil || len(all) > 8 || len(sent) > 0 {
 				t.Errorf("%d entries, %v; sent: %v", len(all), err, sent)
 			}

@@ -123,7 +123,7 @@ func (a *app) adviseApproval(results []workspace.Result[*migration.Update], o mi
 		}
 	}
 	if restartsTasks {
-		a.note("note: the tasks will restart. If a task cannot commit its offsets in time, its last records are duplicated")
+		a.note("note: the tasks will restart. If a task cannot commit its offsets in time, its last records are duplicated, unless the workers have exactly-once support")
 	}
 	if !pending {
 		if o.Repair && !slices.ContainsFunc(results, func(r workspace.Result[*migration.Update]) bool { return r.Err != nil }) {

@@ -37,7 +37,7 @@ func FailureOf(status connectrest.Status, config connectrest.Config) string {
 	}
 	failure := what + " FAILED: " + config.Scrub(line) + producerFix(line, config)
 	if advice := IsolateRecord(trace, config); advice != "" {
-		failure += "; " + advice
+		failure = strings.TrimSuffix(failure, ".") + "; " + advice
 	}
 	return failure
 }
@@ -110,7 +110,7 @@ func IsolateRecord(traces string, config connectrest.Config) string {
 		if len(changes) == 0 || !failsOnRecord(traces) {
 			return ""
 		}
-		return "one refused record aborts its whole transaction. To skip that record, set " + english.Join(changes) + steps
+		return "one refused record aborts its whole transaction. To skip that record, set " + strings.Join(changes, " and ") + steps
 	}
 	if !refusedBatch.MatchString(traces) || config[mm2config.KeyBatchSize] == "0" {
 		return ""

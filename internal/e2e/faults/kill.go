@@ -49,7 +49,8 @@ func (tr *trial) runWithoutFault(ctx context.Context, step string) (*Outcome, er
 	times := map[string]int{}
 	for _, kind := range tr.proxy.Seen() {
 		times[kind]++
-		if at := (request{kind, times[kind]}); !strings.HasPrefix(kind, "GET ") && !slices.Contains(allPoints(), point{step, at}) {
+		onlyAsks := strings.HasPrefix(kind, "GET ") || strings.HasSuffix(kind, "validate")
+		if at := (request{kind, times[kind]}); !onlyAsks && !slices.Contains(allPoints(), point{step, at}) {
 			return nil, fmt.Errorf("%s makes the request %s, at which no fault is injected: %v", step, at, tr.proxy.Seen())
 		}
 	}

@@ -43,7 +43,7 @@ func newRecorder(t testing.TB, worker string) *recorder {
 	}
 	s := httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, req *http.Request) {
 		r.mu.Lock()
-		if req.Method != http.MethodGet {
+		if req.Method != http.MethodGet && !strings.HasSuffix(req.URL.Path, "/config/validate") { // that PUT only asks
 			r.writes = append(r.writes, req.Method+" "+req.URL.Path)
 		}
 		instead := r.instead
