@@ -34,14 +34,15 @@
 // # Old, secured clusters
 //
 // "make secured" needs JDK 17 and Maven. The source runs Kafka 2.4 with SASL/PLAIN, and the target Kafka 2.8 with TLS and SCRAM.
-// Both deny by default, and have only the ACLs that the program prints. The worker commits once a minute. It has five tests:
+// Both deny by default, and have only the ACLs that the program prints. The worker commits once a minute. It has six tests:
 //
 //   - Plain jobs and an exactly-once job are cut over without a waiver, and one is rolled back. That also runs with a
 //     target of Kafka 2.4, and on the newest Kafka, whose pause the others may exceed by a factor of two. The nightly check has the first run.
 //   - A wrong password, a missing truststore and a source that the workers cannot reach each leave the job running. A start
 //     without tasks is recovered, a topic is added, and the target's secret is rotated.
 //   - Workers with exactly-once support write to Kafka 2.4. They meet a denied transactional id, a refused record, a stop
-//     with a frozen worker and a repair. A worker that belongs to the source then replaces a job, and returns it.
+//     with a frozen worker and a repair.
+//   - Such a worker that belongs to the source replaces a job, and returns it.
 //   - The connector's user has a quota below the job's rate.
 //   - Under transactions and bursts, status is called for twenty minutes, beside a consumer that measures the delay.
 //

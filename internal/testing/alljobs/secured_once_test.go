@@ -4,7 +4,6 @@ package alljobs
 
 import (
 	"fmt"
-	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -28,7 +27,6 @@ type onceCopy struct {
 	job     *job
 	name    string
 	connect *connectrest.Client
-	second  *lab.Worker
 }
 
 func TestSecuredExactlyOnce(t *testing.T) {
@@ -49,7 +47,6 @@ func TestSecuredExactlyOnce(t *testing.T) {
 	c.skipRecord()
 	c.stopWithFrozenWorker()
 	c.repairGap()
-	c.copyFromOtherCluster()
 }
 
 func (c *onceCopy) file() string { return filepath.Join(dirOf(c.job), "migration.yaml") }
@@ -154,14 +151,14 @@ func (c *onceCopy) skipRecord() {
 
 // stopWithFrozenWorker requires that a worker that returns after a stop commits nothing.
 func (c *onceCopy) stopWithFrozenWorker() {
-	c.second = c.StartWorker(c.t, lab.WorkerOptions{Group: "connect", Properties: c.workerSettings})
+	second := c.StartWorker(c.t, lab.WorkerOptions{Group: "connect", Properties: c.workerSettings})
 	c.configure(c.name, map[string]string{"tasks.max": "2"})
 	c.update(0)
 	c.awaitTask("a task on the second worker", func(t connectrest.TaskStatus) bool {
-		return t.State == connectrest.StateRunning && strings.HasSuffix(c.second.RESTURL, t.WorkerID)
+		return t.State == connectrest.StateRunning && strings.HasSuffix(second.RESTURL, t.WorkerID)
 	})
 	c.checkCount(routesOf(c.job)...)
-	c.second.Suspend(c.t)
+	second.Suspend(c.t)
 	c.load.write(10, c.job.From)
 	frozen := time.Now()
 	await(c.t, "the workers to miss the frozen one", func() bool { return strings.Contains(c.Worker.Log(), "rebalance delay: 30000") })
@@ -172,15 +169,15 @@ func (c *onceCopy) stopWithFrozenWorker() {
 	c.update(0)
 	before, err := c.connect.Offsets(c.t.Context(), c.name)
 	must(c.t, err)
-	logged := len(c.second.Log())
-	c.second.Continue(c.t)
+	logged := len(second.Log())
+	second.Continue(c.t)
 	await(c.t, "the frozen worker to rejoin", func() bool {
-		return strings.Contains(c.second.Log()[logged:], "Finished starting connectors and tasks")
+		return strings.Contains(second.Log()[logged:], "Finished starting connectors and tasks")
 	})
 	after, err := c.connect.Offsets(c.t.Context(), c.name)
 	must(c.t, err)
 	must(c.t, connectrest.DiffOffsets(before, after))
-	c.t.Logf("the frozen task has met %q", regexp.MustCompile(`ProducerFenced\w+|InvalidProducerEpoch\w+`).FindString(c.second.Log()[logged:]))
+	c.t.Logf("the frozen task has met %q", regexp.MustCompile(`ProducerFenced\w+|InvalidProducerEpoch\w+`).FindString(second.Log()[logged:]))
 	c.write(c.file(), running)
 	c.update(0)
 	c.checkCount(routesOf(c.job)...)
@@ -209,34 +206,31 @@ func (c *onceCopy) repairGap() {
 	c.run(0, "-f", c.file(), "status")
 }
 
-// copyFromOtherCluster replaces a job on a worker that belongs to the source, and rolls it back.
-func (c *onceCopy) copyFromOtherCluster() {
-	c.second.Kill(c.t)
-	c.Worker.Kill(c.t)
-	settings := maps.Clone(c.workerSettings)
-	maps.DeleteFunc(settings, func(key, _ string) bool {
-		return !strings.HasPrefix(key, "config.providers") && key != "exactly.once.source.support"
-	})
-	c.Worker = c.StartWorker(c.t, lab.WorkerOptions{Bootstrap: c.Source.Bootstrap, Group: "far", Properties: settings})
-	c.job = &job{Copy: c.job.Copy}
-	c.job.From = "refunds"
-	c.job.Consumer["isolation.level"] = "read_committed"
-	c.prepare(tick, c.job)
-	c.grant(c.run(0, append([]string{
-		"acls", "--topics", c.job.From, "--connect-group", "far", "--connect-topics", "far-configs,far-offsets,far-status",
-	}, loginFlags("tool")...)...).stdout)
-	c.flink.Submit(c.t, c.job.Copy)
-	c.count(routesOf(c.job))
+func TestSecuredExactlyOnceOnWorkersOfTheSource(t *testing.T) {
+	s := newSecured(t, oldestKafka, oldestKafka)
+	defer s.holdServers()
+	// The printed ACLs are for workers that belong to the target.
+	s.allow(s.Source, "mm2", "--operation All --resource-pattern-type prefixed --topic connect --group connect --transactional-id connect-cluster")
+	s.allow(s.Source, "tool", "--operation Describe --group connect")
+	s.workerSettings = lab.Properties{"exactly.once.source.support": "enabled"}
+	for key, value := range s.login(source, "mm2", passwordOf("mm2")) {
+		for _, prefix := range []string{"", "producer.", "consumer.", "admin."} {
+			s.workerSettings[prefix+key] = value
+		}
+	}
+	j := &job{Copy: flinklab.Copy{From: "refunds", Guarantee: offsetmap.SinkExactlyOnce, Consumer: map[string]string{"isolation.level": "read_committed"}}}
+	s.prepare(tick, j)
+	s.startJobs(j)
 
-	const file = "far/migration.yaml"
-	c.run(0, append([]string{"-f", file, "init", "--job", "copy-refunds", "--isolation", "read_committed", "--workers-on-source"}, c.initFlags("tool")...)...)
-	c.says(output{stdout: c.read("far/connector.json")}, `"exactly.once.support": "required"`)
-	c.attest(file)
-	c.edit(file, "flushTimeout: 30s", "flushTimeout: 2s")
-	c.run(0, c.approval(file, "cutover")...)
-	c.checkCount(routesOf(c.job)...)
-	c.job.Restore = filepath.Join(c.t.TempDir(), "rollback")
-	c.run(0, "-f", file, "rollback", "--rewrite-savepoint", c.job.Restore, "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted")
-	c.flink.Submit(c.t, c.job.Copy)
-	c.checkCount(routesOf(c.job)...)
+	const file = "migration.yaml"
+	s.run(0, append([]string{"init", "--job", "copy-refunds", "--isolation", "read_committed", "--workers-on-source"}, s.initFlags("tool")...)...)
+	s.says(output{stdout: s.read("connector.json")}, `"exactly.once.support": "required"`)
+	s.attest(file)
+	s.edit(file, "flushTimeout: 30s", "flushTimeout: 2s")
+	s.run(0, s.approval(file, "cutover")...)
+	s.checkCount(routesOf(j)...)
+	j.Restore = filepath.Join(t.TempDir(), "rollback")
+	s.run(0, "rollback", "--rewrite-savepoint", j.Restore, "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted")
+	s.flink.Submit(t, j.Copy)
+	s.checkCount(routesOf(j)...)
 }
