@@ -118,6 +118,9 @@ func publicCalls() map[string]publicCall {
 				{Number: 2, Of: 2, Offsets: []connectrest.Offset{{Partition: raw(`{"topic":"more"}`), Offset: raw(`null`)}}, State: connectrest.PartNotWritten},
 			}})
 		},
+		"FenceTasks": func(ctx context.Context, c *connectrest.Client, name string) (any, error) {
+			return nil, c.FenceTasks(ctx, name)
+		},
 		"ResetOffsets": func(ctx context.Context, c *connectrest.Client, name string) (any, error) {
 			return nil, c.ResetOffsets(ctx, name)
 		},

@@ -297,10 +297,13 @@ func (c *busyConnect) AwaitStableOffsets(_ context.Context, name string, quiet, 
 func TestOnlyARunningConnectorsOffsetsMayKeepChanging(t *testing.T) {
 	t.Parallel()
 	worker := &busyConnect{}
-	if all, err := (Probe{Connect: worker}).storedOffsets(t.Context(), true); err != nil || len(all) != 1 || worker.waited > 5*time.Second {
+	var running, stopped connectrest.Status
+	running.Connector.State = connectrest.StateRunning
+	stopped.Connector.State = connectrest.StateStopped
+	if all, err := (Probe{Connect: worker}).storedOffsets(t.Context(), running); err != nil || len(all) != 1 || worker.waited > 5*time.Second {
 		t.Errorf("running: got %v, %v after %s", all, err, worker.waited)
 	}
-	if _, err := (Probe{Connect: worker}).storedOffsets(t.Context(), false); !errors.Is(err, connectrest.ErrReadBack) {
+	if _, err := (Probe{Connect: worker}).storedOffsets(t.Context(), stopped); !errors.Is(err, connectrest.ErrReadBack) {
 		t.Errorf("stopped: got %v, want ErrReadBack", err)
 	}
 }
