@@ -338,8 +338,11 @@ func (r *Result) judgeCutover(s *topicStudy, job *flinkJob) {
 			s.Target, english.Count(s.TargetPartitions, "partition"), s.SourcePartitions)
 	}
 	if s.MovesKeys {
-		r.decide(topic, "Set drain: 5m in the migration, so that the cutover waits for the consumers before MirrorMaker 2 starts.",
-			"Keys of topic %s will move to other partitions at the cutover, so a consumer can see a key's later record before an earlier one.", s.Target)
+		r.needDecision(Reason{
+			Topic: topic, Check: checkid.BoundaryKeyOrder, Scope: topic,
+			Text: fmt.Sprintf("Keys of topic %s will move to other partitions at the cutover, so a consumer can see a key's later record before an earlier one.", s.Target),
+			Fix:  "Set drain: 5m in the migration, so that the cutover waits for the consumers before MirrorMaker 2 starts.",
+		})
 	}
 	if s.DropsTombstones {
 		r.decide(topic, "Check that the consumers can handle a null value.",

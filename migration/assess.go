@@ -67,7 +67,8 @@ func (m *Migration) assessRunningJob(ctx context.Context, req planInput, probe p
 		if r.Verdict == assess.CannotBeReplaced {
 			refusals[r.Topic] = append(refusals[r.Topic], r.Text)
 		}
-		if r.Check != "" && slices.Contains(topics, r.Topic) {
+		isReportedByChecks := r.Check == "" || r.Check == checkid.BoundaryKeyOrder
+		if !isReportedByChecks && slices.Contains(topics, r.Topic) {
 			f := add(r.Check, offsetmap.Block, r.Scope, "%s", r.Text)
 			if r.Unwaivable {
 				f.Acceptable = offsetmap.Never

@@ -102,12 +102,18 @@ func (m *Migration) planDrain(ctx context.Context, req planInput, report *prefli
 	if len(topics) == 0 || !req.Running || req.prior.beforeStop != nil {
 		return nil
 	}
+	isNewDraft := !req.skipsLoad
+	if isNewDraft { // an approval must not skip a group that its draft has promised to wait for
+		earlier = earlier.OnlyInactive()
+	}
 	d := m.newDrain(topics, earlier)
 	blockers, took := d.try(ctx)
-	if len(blockers) == 0 && !req.skipsLoad { // the second trial begins just after a commit, so it spans a whole commit interval
-		var again time.Duration
-		blockers, again = d.try(ctx)
-		took = max(took, again)
+	if len(blockers) == 0 && isNewDraft { // the second trial begins just after a commit, so it spans a whole commit interval
+		first := took
+		blockers, took = d.try(ctx)
+		if first < d.limit { // otherwise it has waited for a group that is now inactive
+			took = max(took, first)
+		}
 	}
 	report.Findings = append(report.Findings, blockers...)
 	if len(blockers) > 0 {
@@ -125,7 +131,7 @@ func (m *Migration) drainBeforeStart(ctx context.Context, plan *offsetmap.Plan) 
 	if h := past.Plan(plan.Digest); h.Resumed || h.RolledBack {
 		return nil
 	}
-	err := m.drainPlan(ctx, plan, past, func(offsetmap.TopicPartition) bool { return true })
+	err := m.drainPlan(ctx, plan, past, past.Sample.Readers, func(offsetmap.TopicPartition) bool { return true })
 	return prefixed("the connector was not started, because consumers could see keys out of order", err)
 }
 
@@ -143,20 +149,24 @@ func (m *Migration) drainAfterRollback(ctx context.Context, plan *offsetmap.Plan
 	for tp := range valueOf(seen.Measured) { // it includes added partitions
 		written[partitionOf(targets[tp.Topic], tp.Partition)] = true
 	}
-	err := m.drainPlan(ctx, plan, past, func(tp offsetmap.TopicPartition) bool { return written[tp] })
+	census := readers.Census(past.Sample.Readers).OnlyInactive() // a group may have ended since the cutover
+	err := m.drainPlan(ctx, plan, past, census, func(tp offsetmap.TopicPartition) bool { return written[tp] })
 	return prefixed("the connector is STOPPED, but do not start Flink yet, because consumers could see keys out of order", err)
 }
 
 // drainPlan waits for the records of the selected target partitions, and journals that. A repeated
 // call waits for the same records, although another producer may have added more.
-func (m *Migration) drainPlan(ctx context.Context, plan *offsetmap.Plan, past *history.View, selects func(offsetmap.TopicPartition) bool) error {
+func (m *Migration) drainPlan(ctx context.Context, plan *offsetmap.Plan, past *history.View, census readers.Census, selects func(offsetmap.TopicPartition) bool) error {
 	topics := m.topicsToDrain(plan, past)
 	if len(topics) == 0 {
 		return nil
 	}
-	d := m.newDrain(topics, past.Sample.Readers)
+	d := m.newDrain(topics, census)
 	e := journal.Entry{Act: history.OpDrain, Phase: journal.PhaseBegin, Plan: plan.Digest}
 	if past.Drain != nil && past.Drain.Plan == plan.Digest {
+		if past.Drain.Phase == journal.PhaseDone {
+			return nil
+		}
 		e.Ends = past.Drain.Ends
 	}
 	if e.Ends == nil && !d.skipsAll() {
@@ -308,6 +318,9 @@ func (d *drain) awaitCommits(ctx context.Context, ends map[offsetmap.TopicPartit
 		}
 		return err == nil && len(awaited) == 0, err
 	})
+	if err == nil && !m.now().Before(deadline) {
+		lags = d.SkipIdle(lags)
+	}
 	return lags, err
 }
 
@@ -345,7 +358,7 @@ func (d *drain) groups(topic string) (awaited, skipped []string) {
 		}
 	}
 	if len(inactive) > 0 {
-		skipped = append(skipped, fmt.Sprintf("The drain skips %s, which %s no members, no new commit, and over an hour of unread records.",
+		skipped = append(skipped, fmt.Sprintf("The drain skips %s, which %s no members, no commit within the limit, and over an hour of unread records.",
 			groupList(inactive), english.Agree(len(inactive), "has", "have")))
 	}
 	return awaited, skipped

@@ -5,6 +5,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/consumers"
+	"github.com/flinkmm2/flinkmm2/internal/sharing"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -23,7 +24,7 @@ type jobCopy struct {
 	source, target string
 	// unused lists the target's partitions for which the source has no records.
 	unused []int32
-	// exceedsSource means that the target has records in a partition that the source lacks.
+	// exceedsSource means that the job, as the target's only producer, has written to a partition that the source lacks.
 	exceedsSource bool
 }
 
@@ -39,7 +40,7 @@ func (c *Case) jobCopies() []jobCopy {
 		one.unused = consumers.Unused(len(target.Partitions), func(partition int32) bool {
 			return c.Facts.Ranges[partitionOf(source.Name, partition)].End.Compare(offset0) > 0
 		})
-		one.exceedsSource = slices.ContainsFunc(one.unused, func(partition int32) bool {
+		one.exceedsSource = !sharing.Allows(c.Question.Acceptances, name) && slices.ContainsFunc(one.unused, func(partition int32) bool {
 			return int(partition) >= len(source.Partitions) && c.Facts.TargetTails[partitionOf(name, partition)].End.Compare(offset0) > 0
 		})
 		var sampled bool
@@ -59,7 +60,11 @@ func copiesOf(found byPartition[Delivery]) map[string]consumers.Copy {
 	copies := map[string]consumers.Copy{}
 	for tp, d := range found {
 		one := copies[tp.Topic]
-		if slices.Contains(d.NotCarried, "key") {
+		switch {
+		case !slices.Contains(d.NotCarried, "key"):
+		case d.Keyless:
+			one.Keys = consumers.KeysDropped
+		default:
 			one.Keys = consumers.KeysDiffer
 		}
 		one.OtherHeaders = one.OtherHeaders || slices.Contains(d.NotCarried, "headers")
@@ -86,7 +91,13 @@ func reportChanges(c *Case, r *Reporter) {
 func exactlyOnceKept(c *Case, r *Reporter) {
 	q := c.Question
 	attested := q.Attestations.SinkGuarantee != nil && q.Attestations.SinkGuarantee.Value == offsetmap.SinkExactlyOnce
-	if attested || q.isExactlyOnce() {
+	seen := q.isExactlyOnce()
+	if len(q.Sampled.Copies) == 0 {
+		for _, d := range valueOf(c.Facts.around().Delivery) {
+			seen = seen || d.Transactional
+		}
+	}
+	if attested || seen {
 		r.findings = append(r.findings, consumers.OfExactlyOnce(c.Facts.around().ExactlyOnce))
 	}
 }

@@ -100,6 +100,7 @@ const (
 //     the target, with BeyondBytes of keys and values. BeyondAtLeast means that there may be more: all
 //     of them were found, and the search limits were reached.
 //   - NotCarried: the record fields that the topic's copies do not preserve: "timestamp", "key", "headers".
+//   - Keyless: no copy in the topic has a key. Transactional: all were written in transactions.
 //   - Reencoded: copies in the topic equal their originals as JSON, but not as bytes.
 //   - Keyed: the number of found records that have a key. Moved lists the keys whose copies are in a
 //     different target partition than MirrorMaker 2 will use, hashed with a secret that is generated for each run.

@@ -10,7 +10,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
-	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
@@ -27,6 +26,7 @@ import (
 // It fails only if ctx has ended, or if the job is in a restart loop.
 func (n *initializer) foresee(ctx context.Context) error {
 	d := n.found
+	n.m.InheritDrain()
 	findings, failure := n.runChecks(ctx)
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -36,18 +36,19 @@ func (n *initializer) foresee(ctx context.Context) error {
 	}
 	for _, f := range findings {
 		needsManifest := d.Manifest != "" && f.Check == checkid.ConnectorOtherController
-		isDrained := n.m.Drain != "" && config.NeedsDrain(f)
-		if f.Severity == offsetmap.Block && !needsManifest && !isDrained && !n.concernsUnknownTarget(f) {
+		if f.Severity == offsetmap.Block && !needsManifest && !n.concernsUnknownTarget(f) {
 			d.Blocking = append(d.Blocking, f)
 		}
 	}
 	r := d.Assessment
 	session.CompleteChanges(r, findings)
-	if slices.ContainsFunc(findings, func(f offsetmap.Finding) bool { return f.Scope == jobgraph.Together }) {
-		r.Reasons = slices.DeleteFunc(r.Reasons, func(reason assess.Reason) bool { return reason.Check == checkid.FlinkNotReplaced })
-		if len(r.Reasons) == 0 {
-			r.Verdict = assess.Ready
-		}
+	settled := map[string]bool{
+		checkid.FlinkNotReplaced: slices.ContainsFunc(findings, func(f offsetmap.Finding) bool { return f.Scope == jobgraph.Together }),
+		checkid.BoundaryKeyOrder: n.m.DrainLimit > 0,
+	}
+	r.Reasons = slices.DeleteFunc(r.Reasons, func(reason assess.Reason) bool { return settled[reason.Check] })
+	if len(r.Reasons) == 0 {
+		r.Verdict = assess.Ready
 	}
 	decide := func(text, fix string) {
 		r.Verdict = assess.NeedsDecision
@@ -120,7 +121,7 @@ func (n *initializer) runChecks(ctx context.Context) (_ []offsetmap.Finding, err
 func (n *initializer) concernsUnknownTarget(f offsetmap.Finding) bool {
 	seenInRecords := func(r assess.Reason) bool { return r.Check == f.Check && r.Scope == f.Scope }
 	// The checks of the source do not use the target's name, and moved keys were seen in the copies.
-	if strings.HasPrefix(f.Check, "source/") || config.NeedsDrain(f) || slices.ContainsFunc(n.found.Assessment.Reasons, seenInRecords) {
+	if strings.HasPrefix(f.Check, "source/") || slices.ContainsFunc(n.found.Assessment.Reasons, seenInRecords) {
 		return false
 	}
 	if f.Check == checkid.FlinkNotReplaced && len(n.unknownTargets) > 0 {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -81,7 +82,7 @@ func (w *Workspace) Dir() string { return w.session().Dir }
 func (w *Workspace) Plan() (*offsetmap.Plan, error) { return session.ReadPlan(w.Dir()) }
 
 // Steps returns the single steps of the migration, such as [migration.Migration.Verify]. They use
-// the workspace's clients, journal and locks, and are valid until Close or SetJob.
+// the workspace's clients, journal and locks, and are valid until Close, SetJob or a waiver of boundary/drain.
 func (w *Workspace) Steps(ctx context.Context) (*migration.Migration, error) {
 	s := w.session()
 	err := s.Dial(ctx)
@@ -91,8 +92,11 @@ func (w *Workspace) Steps(ctx context.Context) (*migration.Migration, error) {
 // Waive adds waivers to the migration file, so that their findings no longer block. Each needs the
 // Check and Scope of a finding, By and Reason. A waiver that the file already has is skipped.
 // [offsetmap.SharedTarget] states that a target topic has other producers.
-// A draft that was made before a new waiver can no longer be approved.
+// A draft that was made before a new waiver can no longer be approved, unless the waiver is for boundary/drain.
 func (w *Workspace) Waive(waivers ...offsetmap.Acceptance) error {
+	if slices.ContainsFunc(waivers, config.OfDrain) {
+		w.Close() // the steps know the old waivers
+	}
 	return w.session().AddWaivers(waivers)
 }
 

@@ -3,11 +3,18 @@
 package cli
 
 import (
+	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
 func TestCutover_OfADirectoryWaitsAgainAfterADrainHasHalted(t *testing.T) {
@@ -33,4 +40,30 @@ func TestCutover_OfADirectoryWaitsAgainAfterADrainHasHalted(t *testing.T) {
 	recovered.Store(false)
 	j.Edit(filepath.Join(j.Set.Dir, "users", "migration.yaml"), "flushTimeout: 30s", "flushTimeout: 100ms")
 	wantInOutput(t, j.run(3, "users", "rollback"), "do not start Flink yet", "^hint: .* rollback, to wait again")
+}
+
+func TestDrain_OfASharedFileSkipsAnAbandonedGroupAndTakesAWaiverFromGo(t *testing.T) {
+	t.Parallel()
+	j := newUsersJob(t, 2, "delete") // billing has read nothing
+	j.must(j.target.ProduceSync(t.Context(), &kgo.Record{Topic: "users", Value: []byte("old"), Timestamp: time.Now().Add(-2 * time.Hour)}).FirstErr())
+	j.start(hashesKeys(2))
+	var isDown atomic.Bool
+	j.Consume("audit", "users", func() bool { return !isDown.Load() })
+	const shared = "drain: 3s\nwindow: 20ms\nattest: {by: li, autoRestartOff: {value: true}, maxDuplicates: {value: 0}}\n"
+	j.must(os.WriteFile(filepath.Join(j.Set.Dir, "shared.yaml"), []byte(shared), 0o600))
+	wantInOutput(t, j.run(0, "", "init --all --flink "+j.flink.URL), "written: ready")
+	wantInOutput(t, j.run(0, "users", "cutover --dry-run"), "until group audit has committed", "The drain skips group billing")
+
+	isDown.Store(true)
+	j.write(true)
+	j.must(j.flink.CatchUp(t.Context()))
+	w, err := workspace.Open(filepath.Join(j.Set.Dir, "users", "migration.yaml"), workspace.Options{})
+	j.must(err)
+	defer w.Close()
+	if _, err := w.DryRun(t.Context()); err == nil || !strings.Contains(err.Error(), "group audit has not committed") {
+		t.Fatalf("got %v, want a refusal that names the group", err)
+	}
+	j.must(w.Waive(offsetmap.Acceptance{Check: "boundary/drain", Scope: "group/audit", By: "li", Reason: "it is down"}))
+	_, err = w.DryRun(t.Context())
+	j.must(err)
 }

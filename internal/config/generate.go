@@ -154,12 +154,21 @@ func (m *Migration) InheritShared() (shared File, _ error) {
 	shared.Flink.Resolve(dir)
 	resolveIn(dir, &shared.Source.Properties, &shared.Target.Properties)
 	m.Shared = name
-	m.Drain = shared.Drain
 	inheritCluster(&m.Source, shared.Source)
 	inheritCluster(&m.Target, shared.Target)
 	inheritConnect(&m.Connect, shared.Connect)
 	m.Kube.Context = cmp.Or(m.Kube.Context, shared.Kube.Context)
 	return shared, nil
+}
+
+// InheritDrain gives a migration whose file is not written yet the drain of its shared file, if it names one.
+// The dry run reports a shared file that is not valid.
+func (m *Migration) InheritDrain() {
+	var shared File
+	if m.Shared != "" && Decode(filepath.Join(filepath.Dir(m.Path), m.Shared), &shared) == nil {
+		m.Drain = shared.Drain
+		m.checkDrain(new(Problems))
+	}
 }
 
 func inheritCluster(c *ClusterSection, shared ClusterSection) {
@@ -266,17 +275,17 @@ func restOfSample(t preflight.Template) string {
 
 // Waivers returns a finding for each waiver that the dry run needs, with the scope of that waiver.
 func (g Generated[F]) Waivers() []offsetmap.Finding {
-	return slices.DeleteFunc(remedy.ToWaive(collect.Without(g.Blocking, NeedsDrain), g.Names.Topics), sharing.Settles)
+	return slices.DeleteFunc(remedy.ToWaive(collect.Without(g.Blocking, needsDrain), g.Names.Topics), sharing.Settles)
 }
 
 // SharedTargets returns the target topics in which other producers were found.
 func (g Generated[F]) SharedTargets() []string { return sharing.Needed(g.Blocking) }
 
-// NeedsDrain reports whether the field drain lifts a finding.
-func NeedsDrain(f offsetmap.Finding) bool { return f.Check == checkid.BoundaryKeyOrder && !f.Unmade }
+// needsDrain reports whether the field drain lifts a finding.
+func needsDrain(f offsetmap.Finding) bool { return f.Check == checkid.BoundaryKeyOrder && !f.Unmade }
 
 // OffersDrain reports whether the dry run needs the field drain.
-func (g Generated[F]) OffersDrain() bool { return slices.ContainsFunc(g.Blocking, NeedsDrain) }
+func (g Generated[F]) OffersDrain() bool { return slices.ContainsFunc(g.Blocking, needsDrain) }
 
 // NeedsOwnDuplicates reports whether the maxDuplicates that a shared file suggests is too low for this job.
 func (g Generated[F]) NeedsOwnDuplicates() bool { return g.Duplicates > capacity.UsualDuplicates }

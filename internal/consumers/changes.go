@@ -45,7 +45,7 @@ type Keys string
 const (
 	KeysDropped Keys = "dropped" // only the source has keys
 	KeysCreated Keys = "created" // only the target has keys
-	KeysDiffer  Keys = "differ"  // both have keys, or it is not known which side has them
+	KeysDiffer  Keys = "differ"  // the target has other keys, and the source may have some
 )
 
 // LosesKeys reports whether the target may have keys that MirrorMaker 2 will never write.

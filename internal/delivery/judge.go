@@ -12,7 +12,7 @@ import (
 
 // judge returns the search's result for one partition. It is called once for each partition.
 func (s *search) judge(p *partition) Result {
-	d := Result{Looked: int64(len(p.before)), Ahead: int64(len(p.after)), NotCarried: (^s.kept).Names()}
+	d := Result{Looked: int64(len(p.before)), Ahead: int64(len(p.after)), NotCarried: (^s.kept).Names(), Keyless: s.keyless, Transactional: s.transactional}
 	order := s.order(p)
 	unclear := 0     // how many of the last records cannot be told apart from others
 	unread := false  // a missing record may be in a range that was not read

@@ -12,6 +12,8 @@ import (
 type matching struct {
 	// kept is the parts that the sink keeps. The indexes use them.
 	kept sample.Parts
+	// keyless and transactional are those of [Result].
+	keyless, transactional bool
 	// copies holds the hits. beforeC and fromC hold the source records that were read on each side of C.
 	// Unless compaction has changed the source, they leave out the values that have no copy.
 	copies, beforeC, fromC *sample.Index
@@ -63,6 +65,8 @@ func (s *search) match() {
 		}
 	}
 	s.kept = sample.Kept(samples, s.hits, known)
+	s.keyless = !slices.ContainsFunc(s.hits, func(r *sample.Record) bool { return r.Has(sample.Key) })
+	s.transactional = len(s.hits) > 0 && !slices.ContainsFunc(s.hits, func(r *sample.Record) bool { return !r.Transactional })
 	s.copies = sample.NewIndex(s.hits, s.kept)
 	s.beforeC = sample.NewIndex(before, s.kept)
 	s.fromC = sample.NewIndex(after, s.kept)

@@ -127,6 +127,8 @@ type Result struct {
 	// NotCarried lists the record fields that no copy in the topic preserved:
 	// "timestamp", "headers", "key".
 	NotCarried []string
+	// Keyless means that no copy in the topic has a key, and Transactional that all were written in transactions.
+	Keyless, Transactional bool
 	// Reencoded means that copies in the topic equal their originals as JSON, but not as bytes.
 	Reencoded bool
 	// Changed is the number of missing records for which the target has a record with the

@@ -19,7 +19,7 @@ import (
 // An inactive one has the sum of its offsets, so that a later commit is noticed.
 //
 // Kafka does not report when a group has committed, and the group of a Flink job has no members. A group is therefore
-// inactive only if the topic's first census finds it without members and [AbandonedAfter] behind, and it stays so.
+// inactive only if it is first seen without members and [AbandonedAfter] behind, and commits nothing during a whole wait.
 type Census map[string]map[string]int64
 
 // Active marks an active group in a [Census].
@@ -40,6 +40,16 @@ func (c Census) Groups(topic string) (active, inactive []string) {
 	return active, inactive
 }
 
+// OnlyInactive returns the census without its active groups, so that a [Drain] judges those again.
+func (c Census) OnlyInactive() Census {
+	kept := Census{}
+	for topic, groups := range c {
+		kept[topic] = maps.Clone(groups)
+		maps.DeleteFunc(kept[topic], func(_ string, mark int64) bool { return mark == Active })
+	}
+	return kept
+}
+
 // A Drain finds the active groups that have not committed the last records of some topics.
 type Drain struct {
 	Admin  Admin
@@ -49,7 +59,11 @@ type Drain struct {
 	Census Census
 
 	tails map[string][]tail // by topic
+	// idle has the sum of the offsets of each group that [Drain.SkipIdle] would make inactive.
+	idle map[reader]int64
 }
+
+type reader struct{ group, topic string }
 
 // A tail is the last committed record of a partition. Transaction markers and aborted records can follow
 // it, and Flink commits no offset past those.
@@ -127,16 +141,19 @@ func (d *Drain) Pending(ctx context.Context) (lags []Lag, _ error) {
 	if err != nil {
 		return nil, err
 	}
-	census := Census{}
+	census, idle := Census{}, map[reader]int64{}
 	for _, topic := range d.Topics {
 		census[topic] = map[string]int64{}
 		for _, g := range groups {
 			if !g.Reads(topic) {
 				continue
 			}
-			if d.isInactive(ctx, g, topic) {
+			if d.isInactive(g, topic) {
 				census[topic][g.Name] = g.sum(topic)
 				continue
+			}
+			if d.isIdle(ctx, g, topic) {
+				idle[reader{g.Name, topic}] = g.sum(topic)
 			}
 			census[topic][g.Name] = Active
 			lag := Lag{Group: g.Name, Topic: topic}
@@ -149,7 +166,17 @@ func (d *Drain) Pending(ctx context.Context) (lags []Lag, _ error) {
 		}
 	}
 	d.Census = census
+	d.idle = idle
 	return lags, nil
+}
+
+// SkipIdle makes the groups inactive that have shown no sign of life in any call of [Drain.Pending], and returns
+// the other lags. Call it only after a wait that is longer than the time between the commits of a live group.
+func (d *Drain) SkipIdle(lags []Lag) []Lag {
+	for r, sum := range d.idle {
+		d.Census[r.topic][r.group] = sum
+	}
+	return collect.Without(lags, func(l Lag) bool { return d.Census[l.Topic][l.Group] != Active })
 }
 
 // positionOf returns the group's next offset. Without a commit, it may have every record left to read.
@@ -164,15 +191,20 @@ func (g Group) sum(topic string) (sum int64) {
 	return sum
 }
 
-func (d *Drain) isInactive(ctx context.Context, g Group, topic string) bool {
+func (d *Drain) isInactive(g Group, topic string) bool {
+	mark, known := d.Census[topic][g.Name]
+	return known && mark == g.sum(topic) && !slices.Contains(g.Subscribed, topic)
+}
+
+func (d *Drain) isIdle(ctx context.Context, g Group, topic string) bool {
 	if slices.Contains(g.Subscribed, topic) {
 		return false
 	}
-	if earlier, counted := d.Census[topic]; counted {
-		mark, existed := earlier[g.Name]
-		return existed && mark == g.sum(topic)
+	if _, known := d.Census[topic][g.Name]; !known {
+		return isFarBehind(ctx, g, d.tails[topic])
 	}
-	return isFarBehind(ctx, g, d.tails[topic])
+	sum, wasIdle := d.idle[reader{g.Name, topic}]
+	return wasIdle && sum == g.sum(topic)
 }
 
 // isFarBehind reports whether the group has unread records, and the first one is old in each partition that has any.

@@ -104,10 +104,16 @@ func TestDrain_SkipsOnlyAGroupWithoutASignOfLife(t *testing.T) {
 	c.produce(c.Client, 0, 50*time.Hour, 49*time.Hour, 24*time.Hour+time.Minute, 24*time.Hour)
 	c.commit("abandoned", 0, 0)
 	c.commit("flink", 0, 2)
+	c.commit("slow", 0, 0)
 	member := c.client(kgo.ConsumerGroup("member"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
 	c.must(member.PollFetches(t.Context()).Err())
 	c.must(c.SetEnds(t.Context(), nil))
-	c.wantPending("[{flink orders 2} {member orders 4}]")
+	c.wantPending("[{abandoned orders 4} {flink orders 2} {member orders 4} {slow orders 4}]")
+	c.commit("slow", 0, 1) // it is still a day behind
+	c.wantPending("[{abandoned orders 4} {flink orders 2} {member orders 4} {slow orders 3}]")
+	c.SkipIdle(nil)
+	c.wantPending("[{flink orders 2} {member orders 4} {slow orders 3}]")
+	c.commit("slow", 0, 5)
 
 	c.produce(c.Client, 0, 0)
 	c.must(c.SetEnds(t.Context(), nil))
@@ -116,6 +122,12 @@ func TestDrain_SkipsOnlyAGroupWithoutASignOfLife(t *testing.T) {
 	c.commit("abandoned", 0, 1)
 	c.commit("new", 0, 0)
 	c.wantPending("[{abandoned orders 4} {flink orders 3} {member orders 5} {new orders 5}]")
+
+	c.Census = c.Census.OnlyInactive()
+	lags, err := c.Pending(t.Context())
+	if got := fmt.Sprint(c.SkipIdle(lags)); err != nil || got != "[{member orders 5}]" {
+		t.Errorf("the lags are %s (%v) after the groups were judged again, want only that of the member", got, err)
+	}
 }
 
 // denying answers as brokers do for a user without an ACL on any group.
