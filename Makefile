@@ -111,7 +111,7 @@ bench-copy: ## compare the connector that init writes with the Flink job, over l
 bench-watch: ## count the bytes of watch --follow beside a release and a consumer, and watch 100,000 records a second (as bench-copy)
 	@$(VOLUME) -run '^$$' -bench '^BenchmarkWatch$$' -benchtime 1x $(BENCHFLAGS)
 
-volume: ## cut over at 50,000 records a second over a distant link, tune a slow copy, and stall the target of 20 connectors (as bench-copy)
+volume: ## cut over at 50,000 records a second over a distant link, tune a slow copy, stall the target, and crash exactly-once workers (as bench-copy)
 	@$(VOLUME) $(TESTFLAGS)
 
 bench-pause: ## compare the pause of flinkmm2 cutover with that of a bare script, on real brokers, a real worker and Flink

@@ -158,15 +158,7 @@ func (s *stage) startJob(t testing.TB, job flinklab.Copy) (stop func()) {
 	return func() {
 		written := s.target.ends(t, job.From)
 		s.checkpoint(t, id)
-		await(t, "the job to commit", func() bool {
-			stable, err := s.target.admin.ListCommittedOffsets(t.Context(), job.From)
-			for partition, end := range written[job.From] {
-				if err != nil || stable[job.From][partition].Offset < end.Offset {
-					return false
-				}
-			}
-			return true
-		})
+		s.target.awaitStable(t, job.From, written, 0)
 		s.flink.Cancel(t, id)
 	}
 }

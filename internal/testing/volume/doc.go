@@ -14,10 +14,14 @@
 // backlog. The processor time is that of the copier's JVM in the same period. The heap is what that JVM
 // holds after a full collection, with the target suspended at the end of the last turn.
 //
-// The row "quiet" measures latency instead. It sends 200 records a second to 1,000 partitions, and reports the
-// median age of a copy for the tuned job, for its connector, and for that connector without the tuning.
+// The rate counts the records that were written in that period, and that a read_committed consumer receives after
+// the turn. Transaction markers therefore do not count, and a job's wait for its checkpoint does not count against it.
+// The rows of CopyExactlyOnce have an exactly-once sink with a checkpoint every ten seconds, and an exactly-once worker.
 //
-// Select rows with, for example, BENCHFLAGS='-bench Copy/hot/tuned'.
+// The row "quiet" measures latency instead. It sends 200 records a second to 1,000 partitions, and reports the
+// median and the highest age of a copy for the tuned job, for its connector, and for that connector without the tuning.
+//
+// Select rows with, for example, BENCHFLAGS='-bench ExactlyOnce/hot/tuned'.
 //
 // # make bench-watch
 //
@@ -30,5 +34,5 @@
 //
 // # make volume
 //
-// The tests act as a user does, and count the records with a plain consumer.
+// The tests act as a user does, and count the records with a read_committed consumer of their own.
 package volume

@@ -58,7 +58,7 @@ func TestTwentyConnectorsSurviveAStalledTargetWithTheAdvisedHeap(t *testing.T) {
 	}
 	await(t, "the connectors to copy", haveCaughtUp)
 	advice := s.run(t, 0, dir, "update", "--dry-run")
-	heap := number(t, find(t, `20 connectors.* share (\d+) MiB`, advice)) + number(t, find(t, `each worker needs (\d+) MiB`, advice))
+	heap := advisedHeap(t, find(t, `20 connectors.* share .*`, advice))
 	if heap > 2048 {
 		t.Errorf("the advised heap is %d MiB, want at most 2048", heap)
 	}
@@ -81,6 +81,12 @@ func TestTwentyConnectorsSurviveAStalledTargetWithTheAdvisedHeap(t *testing.T) {
 	for topic, w := range writers {
 		s.target.verify(t, topic, w)
 	}
+}
+
+// advisedHeap returns the MiB that a dry run advises for a single worker.
+func advisedHeap(t *testing.T, advice string) int {
+	t.Helper()
+	return number(t, find(t, `share (\d+) MiB`, advice)) + number(t, find(t, `each worker needs (\d+) MiB`, advice))
 }
 
 func TestABrokerThatFailsDuringAWriteCausesNoDuplicates(t *testing.T) {

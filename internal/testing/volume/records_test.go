@@ -70,6 +70,20 @@ func (c *cluster) ends(t testing.TB, topics ...string) (ends kadm.ListedOffsets)
 	return ends
 }
 
+// awaitStable waits until each partition's last stable offset is some offsets beyond an earlier end offset.
+func (c *cluster) awaitStable(t testing.TB, topic string, ends kadm.ListedOffsets, beyond int64) {
+	t.Helper()
+	await(t, "commits in "+topic, func() bool {
+		stable, err := c.admin.ListCommittedOffsets(t.Context(), topic)
+		for partition, end := range ends[topic] {
+			if stable[topic][partition].Offset < end.Offset+beyond {
+				return false
+			}
+		}
+		return err == nil
+	})
+}
+
 // countCommitted returns the number of records that a read_committed consumer receives between two listings of a
 // topic's end offsets. It waits for open transactions. If from is nil, it counts from the first record.
 func (c *cluster) countCommitted(t testing.TB, topic string, from, to kadm.ListedOffsets) (records int) {
