@@ -93,7 +93,7 @@ func (m *Migration) untriedFindings(ctx context.Context, facts preflight.Facts, 
 	case protocol == "" || protocol == "PLAINTEXT":
 	case !slices.ContainsFunc(slices.Collect(maps.Values(facts.Ranges)), hasOffsets):
 		return toConfirm("producer", ofProducer+"the source has no record to try it with.")
-	case !m.targetRefusesTrial(ctx):
+	case !m.targetRefusesTrial(ctx) && !m.isTransactional(ctx):
 		return toConfirm("producer", ofProducer+"these brokers give no way to try it without writing a record.")
 	}
 	return found
@@ -194,8 +194,10 @@ func (c *cutover) trialConnectors(ctx context.Context, config connectrest.Config
 			settings:     settingsOf(config, "target"),
 		})
 	}
+	// A transactional producer logs in when its task starts. After a refused record, it can take 30 seconds to close.
+	sends := !m.isTransactional(ctx) && m.targetRefusesTrial(ctx)
 	return append(trials, trialConnector{
-		scope: trialOfCopy, name: nameOfCopy, config: mm2config.TrialOfCopy(config, adminTimeout, m.targetRefusesTrial(ctx)),
+		scope: trialOfCopy, name: nameOfCopy, config: mm2config.TrialOfCopy(config, adminTimeout, sends),
 		hasRecord:    sync.OnceValue(func() bool { return m.sourceHasRecord(ctx, facts.Topics, c.Draft.Body.Isolation) }),
 		withoutTasks: "the workers could not list the source's topics with the connector's login",
 		settings:     settingsOf(config, "source"),
