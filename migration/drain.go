@@ -131,14 +131,16 @@ func (m *Migration) drainBeforeStart(ctx context.Context, plan *offsetmap.Plan) 
 	if h := past.Plan(plan.Digest); h.Resumed || h.RolledBack {
 		return nil
 	}
-	err := m.drainPlan(ctx, plan, past, past.Sample.Readers, func(offsetmap.TopicPartition) bool { return true })
+	d := m.newDrain(m.topicsToDrain(plan, past), past.Sample.Readers)
+	err := m.drainPlan(ctx, plan, past, d, func(offsetmap.TopicPartition) bool { return true })
 	return prefixed("the connector was not started, because consumers could see keys out of order", err)
 }
 
 // drainAfterRollback waits for the last records of the stopped connector, unless Flink may already run.
 func (m *Migration) drainAfterRollback(ctx context.Context, plan *offsetmap.Plan, seen engine.Observed) error {
 	past := m.readJournal(ctx)
-	if past.Plan(plan.Digest).ReturnedToFlink || len(m.topicsToDrain(plan, past)) == 0 {
+	topics := m.topicsToDrain(plan, past)
+	if past.Plan(plan.Digest).ReturnedToFlink || len(topics) == 0 {
 		return nil
 	}
 	targets := engine.TargetsOf(plan.Body.Rows)
@@ -146,22 +148,25 @@ func (m *Migration) drainAfterRollback(ctx context.Context, plan *offsetmap.Plan
 	for _, row := range plan.Body.Rows {
 		written[partitionOf(row.TargetTopic, row.Partition)] = true
 	}
-	for tp := range valueOf(seen.Measured) { // it includes added partitions
-		written[partitionOf(targets[tp.Topic], tp.Partition)] = true
+	for tp, measured := range valueOf(seen.Measured) { // it includes added partitions
+		written[partitionOf(measured.TargetTopic, tp.Partition)] = true
+		if isLater := targets[tp.Topic] == ""; isLater { // a job with a pattern moves the keys of this topic too
+			topics = append(topics, measured.TargetTopic)
+		}
 	}
 	census := readers.Census(past.Sample.Readers).OnlyInactive() // a group may have ended since the cutover
-	err := m.drainPlan(ctx, plan, past, census, func(tp offsetmap.TopicPartition) bool { return written[tp] })
+	d := m.newDrain(collect.SortedUnique(topics), census)
+	err := m.drainPlan(ctx, plan, past, d, func(tp offsetmap.TopicPartition) bool { return written[tp] })
 	return prefixed("the connector is STOPPED, but do not start Flink yet, because consumers could see keys out of order", err)
 }
 
 // drainPlan waits for the records of the selected target partitions, and journals that. A repeated
 // call waits for the same records, although another producer may have added more.
-func (m *Migration) drainPlan(ctx context.Context, plan *offsetmap.Plan, past *history.View, census readers.Census, selects func(offsetmap.TopicPartition) bool) error {
-	topics := m.topicsToDrain(plan, past)
+func (m *Migration) drainPlan(ctx context.Context, plan *offsetmap.Plan, past *history.View, d *drain, selects func(offsetmap.TopicPartition) bool) error {
+	topics := d.Topics
 	if len(topics) == 0 {
 		return nil
 	}
-	d := m.newDrain(topics, census)
 	e := journal.Entry{Act: history.OpDrain, Phase: journal.PhaseBegin, Plan: plan.Digest}
 	if past.Drain != nil && past.Drain.Plan == plan.Digest {
 		if past.Drain.Phase == journal.PhaseDone {

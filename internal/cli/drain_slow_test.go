@@ -10,8 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/workspace"
@@ -66,4 +68,26 @@ func TestDrain_OfASharedFileSkipsAnAbandonedGroupAndTakesAWaiverFromGo(t *testin
 	j.must(w.Waive(offsetmap.Acceptance{Check: "boundary/drain", Scope: "group/audit", By: "li", Reason: "it is down"}))
 	_, err = w.DryRun(t.Context())
 	j.must(err)
+}
+
+func TestRollback_DrainsATopicThatThePatternSelectedLater(t *testing.T) {
+	t.Parallel()
+	j := &usersJob{Env: settest.Start(t, connecttest.WithTopicRefreshInterval(100*time.Millisecond)), t: t}
+	j.UseKeys()
+	setup, path := j.Setup(), filepath.Join(j.Set.Dir, "users", "migration.yaml")
+	setup.Flink = j.AddJob("users", settest.SwapsPartitions).URL
+	setup.Job = "users"
+	setup.TopicPattern = "users.*"
+	_, err := workspace.Init(t.Context(), path, setup, workspace.Options{})
+	j.must(err)
+	j.Edit(path, "\nflink:\n", "\nwindow: 20ms\ndrain: 1s\nflink:\n")
+	j.run(0, "users", "cutover --by li --approve "+submatches(`draft (sha256:\w+)`, j.run(0, "users", "cutover --dry-run"))[0])
+
+	j.CreateTopic(j.Target, "users-eu")
+	j.AddTopic("users-eu")
+	j.CheckCopy("users-eu", j.Target, "users-eu")
+	var committed kadm.Offsets
+	committed.AddOffset("users-eu", 0, 0, -1)
+	j.must(kadm.NewClient(j.connect(j.Target)).CommitAllOffsets(t.Context(), "billing", committed))
+	wantInOutput(t, j.run(3, "users", "rollback"), `group billing has not committed \d+ offsets of topic users-eu`)
 }
