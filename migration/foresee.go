@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/assess"
+	"github.com/flinkmm2/flinkmm2/internal/sharing"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -65,7 +66,11 @@ func (m *Migration) Foresee(ctx context.Context, req CutoverRequest) ([]offsetma
 func (c *cutover) assumeWaivers() (added bool) {
 	for _, f := range c.trial.report.Findings {
 		if f.Severity == offsetmap.Block && f.Acceptable != offsetmap.Never {
-			c.req.Acceptances = append(c.req.Acceptances, offsetmap.Acceptance{Check: f.Check, Scope: f.Scope, By: c.m.actor, Reason: "assumed"})
+			waiver := offsetmap.Acceptance{Check: f.Check, Scope: f.Scope, By: c.m.actor, Reason: "assumed"}
+			if sharing.Settles(f) {
+				waiver = offsetmap.SharedTarget(f.Scope)
+			}
+			c.req.Acceptances = append(c.req.Acceptances, waiver)
 			added = true
 		}
 	}

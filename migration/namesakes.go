@@ -111,7 +111,7 @@ func (f impatientFlink) Evidence(ctx context.Context, job flinkrest.Job) (flinkr
 
 // jobsNamed returns the ids of the running jobs that may be the old one, given its name or its id.
 // Its cluster may be gone for good, so silence counts as no job.
-func (m *Migration) jobsNamed(ctx context.Context, name string, orStarting bool) (ids []string) {
+func (m *Migration) jobsNamed(ctx context.Context, name string, orStarting bool, isOther func(id string) bool) (ids []string) {
 	jobs := m.shared().Jobs
 	server, canList := m.flink.(jobManager)
 	switch {
@@ -122,10 +122,10 @@ func (m *Migration) jobsNamed(ctx context.Context, name string, orStarting bool)
 		}
 		if owner := evidence.Owner; orStarting && len(ids) == 0 && owner != nil {
 			if state, known := owner.State.Get(); known && !state.Suspended {
-				return []string{owner.Resource}
+				ids = []string{owner.Resource}
 			}
 		}
-		return ids
+		return slices.DeleteFunc(ids, isOther)
 	case canList && m.shared().Listing == nil: // the evidence about a job that has just ended would wait for Flink's cache
 		listing, cancel := context.WithTimeout(restapi.WithoutRetries(ctx), silentFlink)
 		defer cancel()
@@ -135,7 +135,7 @@ func (m *Migration) jobsNamed(ctx context.Context, name string, orStarting bool)
 		name = jobs[i].Name
 	}
 	for _, job := range jobs {
-		if job.Name == name && job.State.Alive() && !m.isOtherJob(ctx, job) {
+		if job.Name == name && job.State.Alive() && !isOther(string(job.ID)) && !m.isOtherJob(ctx, job) {
 			ids = append(ids, string(job.ID))
 		}
 	}

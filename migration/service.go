@@ -18,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/sharing"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -272,7 +273,7 @@ func (m *Migration) recordOf(plan *offsetmap.Plan, past *history.View, h *histor
 		if t.Adopted {
 			t = statetopic.Topic{Target: row.TargetTopic, ID: row.TopicID, Start: map[int32]statetopic.Position{}, LatestValues: compacted[row.TargetTopic]}
 		}
-		t.Shared = t.Shared || engine.MayMove(plan, row.TopicPartition.String())
+		t.Shared = t.Shared || sharing.Allows(plan.Body.Acceptances, row.TargetTopic) || engine.MayMove(plan, row.TopicPartition.String())
 		source, _ := row.Next.Value()
 		target, _ := h.StartEnds[row.TopicPartition].Value()
 		t.Start[row.Partition] = statetopic.Position{Source: source, Target: target}

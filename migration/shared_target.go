@@ -57,7 +57,7 @@ func (m *Migration) isOtherRegion(ctx context.Context, other flinkrest.JobSummar
 func sharedTargets(config connectrest.Config, topics []string, waivers []offsetmap.Acceptance) map[string]string {
 	shared := map[string]string{}
 	for _, topic := range topics {
-		if target, err := preflight.TargetTopic(config, topic); err == nil && sharing.Allows(waivers, target) {
+		if target, err := preflight.TargetTopic(config, topic); err == nil && sharing.IsStated(waivers, target) {
 			shared[topic] = target
 		}
 	}
@@ -85,8 +85,8 @@ func (m *Migration) readsOtherCluster(ctx context.Context, other flinkrest.JobSu
 	})
 }
 
-// longestForeignTransaction limits the wait for the transactions of other producers.
-const longestForeignTransaction = 5 * time.Minute
+// longestForeignTransaction limits the wait for the transactions of other producers. It is the default of the brokers' transaction.max.timeout.ms.
+const longestForeignTransaction = 15 * time.Minute
 
 // A sharedTargetReader searches for the job's last records, which another producer's open transaction may hide.
 type sharedTargetReader struct {
@@ -100,7 +100,7 @@ func (r sharedTargetReader) Deliveries(ctx context.Context, req preflight.Delive
 	found, err := r.DeliveryReader.Deliveries(ctx, req)
 	var targets []string
 	for tp, d := range found {
-		if d.Outcome == preflight.Unproven && sharing.Allows(r.waivers, req.TargetTopic(tp.Topic)) {
+		if d.Outcome == preflight.Unproven && sharing.IsStated(r.waivers, req.TargetTopic(tp.Topic)) {
 			targets = append(targets, req.TargetTopic(tp.Topic))
 		}
 	}

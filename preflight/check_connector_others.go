@@ -123,7 +123,8 @@ func (c *Case) reportWriter(o OtherConnector, targets []string, format, where st
 	}
 	if !isReplaced && !c.makesSameCopy(o) && !q.hasWaiver(checkid.ConnectorDoubleWriter, o.Name) {
 		targets = collect.Without(targets, func(target string) bool {
-			return writesAfterStop || sharing.Allows(q.Acceptances, target) // the first is reported as target/other-writers
+			blocksAsOtherWriter := writesAfterStop && !sharing.Allows(q.Acceptances, target)
+			return blocksAsOtherWriter || sharing.IsStated(q.Acceptances, target)
 		})
 	}
 	if len(targets) > 0 {

@@ -470,6 +470,7 @@ func TestAnotherConnectorsWritesBlockWhileTheJobRuns(t *testing.T) {
 	for _, waiver := range []offsetmap.Acceptance{
 		{Check: "connector/double-writer", Scope: "other", By: "ann", Reason: "by design"},
 		{Check: "target/other-writers", Scope: "orders", By: "ann", Reason: "by design"},
+		{Check: "target/ends-moved", Scope: "orders", By: "ann", Reason: "by design"},
 	} {
 		if !blocks(waiver.Check) {
 			t.Errorf("%s does not block, want it to block until it is waived", waiver.Check)

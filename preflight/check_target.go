@@ -211,7 +211,7 @@ func targetOpen(c *Case, r *Reporter) {
 		partition, _, _ := strings.Cut(f.Scope, ":")
 		tp, _ := offsetmap.ParseTopicPartition(partition)
 		hangs := slices.ContainsFunc(hanging, func(h hung) bool { return h.scope() == f.Scope })
-		isShared := sharing.Allows(c.Question.Acceptances, tp.Topic)
+		isShared := sharing.IsStated(c.Question.Acceptances, tp.Topic)
 		return isShared && !f.Unmade && !hangs && c.Question.blocks(f) && c.jobTransactionsAreChecked(tp.Topic)
 	})
 }

@@ -216,7 +216,10 @@ func Judge(f Facts, q Question, own ...Check) Report {
 		findings = append(findings, sharing.Finding(target, "connector "+writer+" also writes to topic "+target+" on the target"))
 	}
 	findings = offsetmap.Accept(findings, c.acceptances(findings))
-	findings = slices.DeleteFunc(findings, isOf(checkid.TargetEndsMoved))
+	findings = slices.DeleteFunc(findings, func(f offsetmap.Finding) bool {
+		foreseen := f.Detail != "" && f.Severity == offsetmap.Block
+		return f.Check == checkid.TargetEndsMoved && !foreseen
+	})
 	q.tolerate(findings)
 	report := Report{
 		Rows: c.Rows, Findings: findings, Results: countAndSort(append(results, c.ruleResults()...), findings),
@@ -358,15 +361,23 @@ func (f Facts) namingPolicy() offsetmap.Fact[mm2config.Policy] {
 	return offsetmap.NotKnown[mm2config.Policy](f.Connector.Err())
 }
 
-// endsMovedFindings returns a target/ends-moved finding for each partition, if the input has any waiver of
-// that check. They only tell which of the waivers are unused.
+// endsMovedFindings returns a target/ends-moved finding for each partition whose other producer is only waived
+// by hand, because the start would refuse it after the stop. If the input has any waiver of that check, the other
+// partitions get a finding without a detail, which only tells which of the waivers are unused.
 func (c *Case) endsMovedFindings() []offsetmap.Finding {
-	if !c.Question.hasWaiver(checkid.TargetEndsMoved) {
-		return nil
-	}
+	q := c.Question
+	hasWaiver := q.hasWaiver(checkid.TargetEndsMoved)
+	written := slices.Concat(sharing.Needed(q.Assessed), collect.SortedKeys(c.writers))
+	halting := collect.Without(written, func(target string) bool {
+		return !q.Running || !sharing.Allows(q.Acceptances, target) || sharing.IsStated(q.Acceptances, target)
+	})
 	r := reporterOf(checkid.TargetEndsMoved)
-	for tp := range c.measured {
-		r.Block(tp.String(), "")
+	for tp, m := range c.measured {
+		if slices.Contains(halting, m.TargetTopic) {
+			r.Block(tp.String(), "another producer writes to topic %s on the target, so the cutover would halt after the stop", m.TargetTopic)
+		} else if hasWaiver {
+			r.Block(tp.String(), "")
+		}
 	}
 	return r.findings
 }

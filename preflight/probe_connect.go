@@ -131,8 +131,9 @@ func (p Probe) otherConnectors(ctx context.Context, f Facts, workers offsetmap.F
 			id, known := o.Writes.Get()
 			writesToTarget := known && id == valueOf(f.Target).ClusterID
 			mayCopyBack := o.mirrors() && !writesToTarget
-			// A pause must not wait for the brokers of another region.
-			mayBeOtherRegion := p.Running && f.hasOtherSourceBrokers(o) && f.selectsSameTopic(o)
+			// The pause, in which the job has stopped at its positions, must not wait for the brokers of another region.
+			inPause := !p.Running && len(p.Positions) > 0
+			mayBeOtherRegion := !inPause && f.hasOtherSourceBrokers(o) && f.selectsSameTopic(o)
 			if mayCopyBack || mayBeOtherRegion {
 				o.Reads = resolve(ctx, p.ResolveSource, o.Config)
 			}

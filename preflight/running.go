@@ -60,10 +60,9 @@ func (q Question) whileRunning(findings []offsetmap.Finding) []offsetmap.Finding
 // assessed returns the findings of the assessment. A waiver by hand, unlike the statement that a topic is shared, may
 // name only the topic to cover old records that are there twice.
 func (q Question) assessed() []offsetmap.Finding {
-	byHand := collect.Without(q.Acceptances, func(a offsetmap.Acceptance) bool { return a == offsetmap.SharedTarget(a.Scope) })
 	findings := slices.Clone(q.Assessed)
 	for i, f := range findings {
-		if topic, isTwice := strings.CutSuffix(f.Scope, sharing.Twice); isTwice && sharing.Allows(byHand, topic) {
+		if topic, isTwice := strings.CutSuffix(f.Scope, sharing.Twice); isTwice && sharing.IsWaivedByHand(q.Acceptances, topic) {
 			findings[i].Scope = topic
 		}
 	}

@@ -134,7 +134,7 @@ func checkSharing(a, b member, topic string, hasSameSource bool) error {
 	switch {
 	case hasSameSource, a.Value.job() == b.Value.job():
 		return hint.Blockedf(both+"remove one, or correct its target", a.Name, b.Name, topic)
-	case !sharing.Allows(a.Value.session().Accept, topic), !sharing.Allows(b.Value.session().Accept, topic):
+	case !sharing.IsStated(a.Value.session().Accept, topic), !sharing.IsStated(b.Value.session().Accept, topic):
 		return hint.Blockedf(both+"if that is intended, add sharedTargets: [%q] to both. Otherwise remove one, or correct its target", a.Name, b.Name, topic, topic)
 	default:
 		return nil

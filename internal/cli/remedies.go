@@ -95,7 +95,7 @@ func (a *app) waiversOf(err error) string {
 	if topics := sharing.Needed(findings); len(topics) > 0 {
 		const how = "if other producers write there by design, state that in {file}:\nsharedTargets: [\"%s\"]"
 		if a.read != nil {
-			isOfOthers := func(topic string) bool { return !sharing.Allows(a.read.Accept, topic) } // a shared file may list those
+			isOfOthers := func(topic string) bool { return !sharing.IsStated(a.read.Accept, topic) } // a shared file may list those
 			topics = slices.Concat(collect.Without(a.read.SharedTargets, isOfOthers), topics)
 		}
 		offers = append(offers, a.reader().Sprintf(how, strings.Join(topics, `", "`)))

@@ -86,9 +86,17 @@ func (h salesHub) watchUntil(path string, twice bool) {
 func TestSharedTargets_TheWaiversOfEarlierReleasesStillWork(t *testing.T) {
 	t.Parallel()
 	h := newSalesHub(t)
-	east, _, path := h.addSharedMigration()
-	h.Edit(path, `sharedTargets: ["sales"]`,
-		`accept: [{check: target/other-writers, scope: sales, reason: local}, {check: target/ends-moved, scope: sales, reason: local}]`)
+	east, path := h.addRegion("east", 20), h.file("sales")
+	job := h.addJob(east)
+	local := &salesProducer{name: "local", client: h.client(h.Target)}
+	h.must(local.write(t.Context(), 40))
+	h.repeat(func() error { return local.write(t.Context(), 2) })
+	h.initialize(path, east, "--flink "+job.URL+" --job sales")
+	h.attest(path)
+	h.share(path)
+	h.Edit(path, `sharedTargets: ["sales"]`, `accept: [{check: target/other-writers, scope: sales, reason: local}]`)
+	wantInOutput(t, h.run(path, 3, "cutover --dry-run"), `target/ends-moved sales-0:`)
+	h.Edit(path, `accept: [`, `accept: [{check: target/ends-moved, scope: sales, reason: local}, `)
 	if draft, _ := h.approve(path, "cutover"); strings.Contains(draft, "matches no finding") {
 		t.Error("a waiver is reported as unused")
 	}

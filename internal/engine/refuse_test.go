@@ -201,6 +201,8 @@ func TestOtherWritersNeedAnAcceptance(t *testing.T) {
 		refused    bool
 	}{
 		"accepted by topic": {accept, false},
+		"a shared target":   {offsetmap.SharedTarget("orders"), false},
+		"only the writers":  {offsetmap.Acceptance{Check: checkid.TargetOtherWriters, Scope: "orders", Reason: "r", By: "li"}, true},
 		"another topic":     {offsetmap.Acceptance{Check: checkid.TargetEndsMoved, Scope: "payments", Reason: "r", By: "li"}, true},
 		"another check":     {offsetmap.Acceptance{Check: "source/unread", Scope: "*", Reason: "r", By: "li"}, true},
 	} {
@@ -266,6 +268,8 @@ func TestATransactionThatIsOpenAtTheStartIsRefused(t *testing.T) {
 		want     Reason // empty: it starts
 	}{
 		"nothing is accepted":                {nil, open, Moved},
+		"a shared target":                    {[]offsetmap.Acceptance{offsetmap.SharedTarget("orders")}, open, ""},
+		"other writers are waived":           {[]offsetmap.Acceptance{{Check: checkid.TargetOtherWriters, Scope: "orders", Reason: "r", By: "li"}}, open, Moved},
 		"ends may move":                      {[]offsetmap.Acceptance{others}, open, Moved},
 		"another partition's is accepted":    {[]offsetmap.Acceptance{others, accept("orders-1:4711")}, open, Moved},
 		"another producer's is accepted":     {[]offsetmap.Acceptance{others, accept("orders-0:4712")}, open, Moved},

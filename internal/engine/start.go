@@ -64,7 +64,7 @@ func (d *decider) start() Action {
 func (d *decider) isOnSharedTarget(f offsetmap.Finding) bool {
 	partition, _, _ := strings.Cut(f.Scope, ":")
 	tp, err := offsetmap.ParseTopicPartition(partition)
-	return err == nil && !f.Unmade && sharing.Allows(d.plan.Body.Acceptances, tp.Topic)
+	return err == nil && !f.Unmade && sharing.IsStated(d.plan.Body.Acceptances, tp.Topic)
 }
 
 // addUnlessWaived adds the findings that the plan does not waive. These checks are repeated at the
@@ -105,7 +105,7 @@ func MayMove(plan *offsetmap.Plan, scope string) bool {
 	tp, _ := offsetmap.ParseTopicPartition(scope) // another scope has no row
 	rows := plan.Body.Rows
 	i, found := slices.BinarySearchFunc(rows, tp.Topic, func(r offsetmap.Row, topic string) int { return strings.Compare(r.Topic, topic) })
-	if found && sharing.Allows(plan.Body.Acceptances, rows[i].TargetTopic) {
+	if found && sharing.IsStated(plan.Body.Acceptances, rows[i].TargetTopic) {
 		return true
 	}
 	return planWaives(plan, offsetmap.Finding{Check: checkid.TargetEndsMoved, Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.ByScope})

@@ -86,6 +86,15 @@ func Connect(source, target []kgo.Opt, o Options) (c Clusters, err error) {
 	return c, err
 }
 
+// Using returns the clusters of clients that the caller keeps, with the zero [Options].
+func Using(source, target *kgo.Client) Clusters {
+	hash := proof.NewHasher()
+	return Clusters{
+		Source: &Cluster{Cluster: peek.NewCluster(source), Side: "source", hash: hash},
+		Target: &Cluster{Cluster: peek.NewCluster(target), Side: "target", hash: hash},
+	}
+}
+
 // Close closes the clients.
 func (c Clusters) Close() {
 	c.Source.Client.Close()

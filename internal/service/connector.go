@@ -67,8 +67,8 @@ type Connector struct {
 	// Earlier, if not nil, lists all topics of a moment ago, so that only those of this connector are described again.
 	Earlier *Listing
 	// Jobs returns the ids of the running jobs with a name or an id on the old job's Flink cluster. It returns none if that cluster does not answer.
-	// With orStarting, a resource that asks its operator to run the job counts too.
-	Jobs func(ctx context.Context, name string, orStarting bool) []string
+	// With orStarting, a resource that asks its operator to run the job counts too. The jobs for which isOther is true are left out unexamined.
+	Jobs func(ctx context.Context, name string, orStarting bool, isOther func(id string) bool) []string
 	// HowToStop says how a person stops a job for good.
 	HowToStop func(ctx context.Context, id string) string
 	// Job is the old job's name in the files. It counts if there is no record.

@@ -1,6 +1,7 @@
 // Package sharing says which target topics may have other producers.
 //
-// A topic is shared if target/other-writers is waived for it, whether by hand or by [offsetmap.SharedTarget].
+// A waiver of target/other-writers that is written by hand covers only that check. The statement [offsetmap.SharedTarget]
+// also covers what other producers cause, such as end offsets that move and open transactions.
 package sharing
 
 import (
@@ -17,6 +18,16 @@ const Twice = ":twice"
 // Allows reports whether the waivers allow other producers in a target topic.
 func Allows(waivers []offsetmap.Acceptance, target string) bool {
 	return slices.ContainsFunc(waivers, func(a offsetmap.Acceptance) bool { return a.Check == checkid.TargetOtherWriters && a.Scope == target })
+}
+
+// IsStated reports whether the waivers have the statement that a target topic is shared.
+func IsStated(waivers []offsetmap.Acceptance, target string) bool {
+	return slices.Contains(waivers, offsetmap.SharedTarget(target))
+}
+
+// IsWaivedByHand is like [Allows], but does not count the statement.
+func IsWaivedByHand(waivers []offsetmap.Acceptance, target string) bool {
+	return Allows(collect.Without(waivers, func(a offsetmap.Acceptance) bool { return a == offsetmap.SharedTarget(target) }), target)
 }
 
 // Finding returns the blocking finding that a target topic has another producer.

@@ -409,7 +409,7 @@ func RunningJobs(ctx context.Context, s *service.Snapshot, orStarting bool) []st
 	if name == "" || s.Jobs == nil {
 		return nil
 	}
-	return slices.DeleteFunc(s.Jobs(ctx, name, orStarting), func(id string) bool {
+	return s.Jobs(ctx, name, orStarting, func(id string) bool {
 		return slices.Contains(s.Record.OtherJobs, id) || s.IsWaived(checkid.FlinkNamesakeRunning, id)
 	})
 }

@@ -279,7 +279,8 @@ func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) 
 		question.Acceptances = append(question.Acceptances, offsetmap.Acceptance{Check: checkid.TargetTopicMissing, Scope: target, By: u.Name, Reason: "the update adds it"})
 	}
 	for _, t := range u.Topics(u.wanted) {
-		if t.Shared || sharing.Allows(u.Waivers, t.Target) {
+		joinsOtherWriters := slices.Contains(u.Added, t.Name) && sharing.Allows(u.Waivers, t.Target)
+		if u.isShared(t) || joinsOtherWriters {
 			question.Acceptances = append(question.Acceptances, offsetmap.SharedTarget(t.Target))
 		}
 	}
@@ -538,7 +539,10 @@ func (u *updater) checkWriters(ctx context.Context) (found []offsetmap.Finding, 
 			found = append(found, waivable(checkid.FlinkNamesakeRunning, id, "the old job is running, and would write the same records as the connector: cancel it first"))
 		}
 	}
-	topics := slices.DeleteFunc(u.starting(), func(t *service.Topic) bool { return t.Shared || t.TargetTopic.Name == "" })
+	topics := slices.DeleteFunc(u.starting(), func(t *service.Topic) bool {
+		isWaived := t.Shared && sharing.IsWaivedByHand(u.Waivers, t.Target)
+		return isWaived || t.TargetTopic.Name == ""
+	})
 	if len(topics) == 0 || len(found) > 0 {
 		return found, nil
 	}
@@ -552,6 +556,23 @@ func (u *updater) checkWriters(ctx context.Context) (found []offsetmap.Finding, 
 	uncommitted, err := u.uncommittedCopies(ctx, topics, stored)
 	if err != nil {
 		return nil, err
+	}
+	if found, err = u.checkSharedTargets(ctx, topics, stored, uncommitted); err != nil {
+		return nil, err
+	}
+	more, err := u.checkTargetEnds(ctx, slices.DeleteFunc(topics, u.isShared), stored, uncommitted)
+	return append(found, more...), err
+}
+
+// copiesNow reports whether the connector itself writes to a topic's target already.
+func (u *updater) copiesNow(t *service.Topic) bool {
+	return u.Exists && u.IsActive() && u.SelectionOf(u.Live).Copies(t.Name)
+}
+
+// checkTargetEnds blocks the start of a copy whose target is growing, or has grown since the stop.
+func (u *updater) checkTargetEnds(ctx context.Context, topics []*service.Topic, stored service.Offsets, uncommitted map[string]int64) (found []offsetmap.Finding, _ error) {
+	if len(topics) == 0 {
+		return nil, nil
 	}
 	before, err := u.TargetEnds(ctx, topics)
 	if err != nil {
@@ -577,7 +598,7 @@ func (u *updater) checkWriters(ctx context.Context) (found []offsetmap.Finding, 
 		}
 		// A waiver with a count accepts what has happened, and not a writer that continues.
 		switch past := max(sinceStop, uncommitted[t.Name]); {
-		case u.Exists && u.IsActive() && u.SelectionOf(u.Live).Copies(t.Name): // the connector itself writes there already
+		case u.copiesNow(t):
 		case growing > 0:
 			found = append(found, waivable(checkid.TargetOtherWriters, t.Target,
 				"topic %s on the target is growing, although the connector does not copy to it: stop the other producer, which may be the old job", t.Target))

@@ -12,7 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/internal/sharing"
 )
 
 // This file tells the approver of an update which records it leaves uncopied, or copies twice.
@@ -28,7 +28,7 @@ func (u *updater) noteConsequences(ctx context.Context) error {
 		u.note("a rollback does not return %s to Flink", english.Few(u.Added))
 	}
 	for _, t := range u.starting() {
-		if slices.Contains(u.Waivers, offsetmap.SharedTarget(t.Target)) {
+		if sharing.IsStated(u.Waivers, t.Target) {
 			u.note("other producers may write to %s on the target, as sharedTargets states", t.Target)
 		}
 	}

@@ -2,7 +2,6 @@ package update
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -14,19 +13,21 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// This file checks a target topic that has records before a copy from the first record begins.
+// This file searches a target topic for the records that an update is about to copy.
 
 const (
 	// sampledOriginals is how many records are sampled at each end of a source partition.
 	sampledOriginals = 100
 	// searchedCopies is how many records of a target topic are read at each place where their copies would be.
 	searchedCopies = 20_000
+	// places is at how many places the target is sampled, and searchedOriginals how many source records are read for each.
+	places, searchedOriginals = 16, 4000
 )
 
 // checkUsedTarget blocks the copy if the target's records come from the same source topic. Other records need the
 // statement that the topic is shared.
 func (u *updater) checkUsedTarget(ctx context.Context, t *service.Topic) (found []offsetmap.Finding, _ error) {
-	originals, targets, err := u.sampleBothEnds(ctx, t)
+	originals, targets, err := u.sampleUncopied(ctx, t, nil)
 	if err != nil {
 		return nil, fmt.Errorf("search topic %s on the target for copies: %w", t.Target, err)
 	}
@@ -57,45 +58,93 @@ func (u *updater) checkUsedTarget(ctx context.Context, t *service.Topic) (found 
 	return found, nil
 }
 
-// sampleBothEnds reads the first and the last records of a topic and of its target. It also reads the target from
-// the time of the first original, because the target may keep its records for longer.
-func (u *updater) sampleBothEnds(ctx context.Context, t *service.Topic) (originals, targets []*sample.Record, _ error) {
-	clusters, err := sample.Connect(u.Source.Options, u.Target.Options, sample.Options{})
-	if err != nil {
-		return nil, nil, err
+// isShared reports whether the files state that a topic is shared, or only its cutover has allowed other producers.
+func (u *updater) isShared(t *service.Topic) bool {
+	return sharing.IsStated(u.Waivers, t.Target) || t.Shared && !sharing.IsWaivedByHand(u.Waivers, t.Target)
+}
+
+// checkSharedTargets blocks the start of a stopped copy if a shared target has records from after Connect's offsets. The end
+// offsets cannot show that there. uncommitted is the result of [updater.uncommittedCopies].
+func (u *updater) checkSharedTargets(ctx context.Context, topics []*service.Topic, stored service.Offsets, uncommitted map[string]int64) (found []offsetmap.Finding, _ error) {
+	for _, t := range topics {
+		resumes := u.Exists && !u.copiesNow(t) && !slices.Contains(u.Added, t.Name) && t.Replacement() == ""
+		if !resumes || !u.isShared(t) || u.Record.Pending != nil || sharing.IsWaivedByHand(u.Waivers, t.Target) {
+			continue
+		}
+		originals, targets, err := u.sampleUncopied(ctx, t, stored)
+		if err != nil {
+			return nil, fmt.Errorf("search topic %s on the target for copies: %w", t.Target, err)
+		}
+		hasExactCopy := slices.ContainsFunc(originals, sample.NewIndex(targets, sample.Timestamp|sample.Key).Has)
+		loose, consecutive := sample.LooseCopies(originals, targets)
+		if uncommitted[t.Name] > 0 || hasExactCopy || 2*len(consecutive) > len(loose) {
+			found = append(found, waivable(checkid.TargetOtherWriters, t.Target+sharing.Twice,
+				"topic %s on the target already has records of %s from after the connector's offsets, and the connector would duplicate them: "+
+					"make sure that their producer, which may be the old job, has stopped", t.Target, t.Name))
+		}
 	}
-	defer clusters.Close()
-	if err := errors.Join(clusters.Source.Describe(ctx, t.Name), clusters.Target.Describe(ctx, t.Target)); err != nil {
-		return nil, nil, err
-	}
+	return found, nil
+}
+
+// sampleUncopied samples a topic from the stored offsets on, which may be nil, and its target from where the copy has stopped.
+func (u *updater) sampleUncopied(ctx context.Context, t *service.Topic, stored service.Offsets) (originals, targets []*sample.Record, _ error) {
+	clusters := sample.Using(u.Source.Client, u.Target.Client)
 	source, err := clusters.Source.Open(ctx, t.Name)
 	if err != nil {
 		return nil, nil, err
 	}
-	read, err := source.Read(ctx, bothEnds(source, sampledOriginals)...)
-	if err != nil || len(read.Records) == 0 {
-		return nil, nil, err
-	}
-	originals = sample.Sorted(read.Records)
 	target, err := clusters.Target.Open(ctx, t.Target)
 	if err != nil {
 		return nil, nil, err
 	}
-	firsts, err := target.Since(ctx, max(slices.MinFunc(originals, sample.ByTime).Time, 0), target.Logs)
+	if stored != nil {
+		for i, log := range source.Logs {
+			source.Logs[i].Start = max(log.Start, service.ValueOf(stored[log.TopicPartition].Next()))
+		}
+		for i, log := range target.Logs {
+			target.Logs[i].Start = max(log.Start, t.Ends[log.Partition].Target)
+		}
+	}
+	return sampleBothWays(ctx, source, target)
+}
+
+// sampleBothWays reads both ends of the source, and the target where their copies would be. A copier may have run only
+// in between, so it also reads records from all over the target, and the source where their originals would be.
+func sampleBothWays(ctx context.Context, source, target *sample.Topic) (originals, targets []*sample.Record, _ error) {
+	ends, err := source.Read(ctx, bothEnds(source, sampledOriginals)...)
+	if err != nil || len(ends.Records) == 0 || len(target.Logs) == 0 {
+		return nil, nil, err
+	}
+	firsts, err := target.Since(ctx, slices.MinFunc(ends.Records, sample.ByTime).Time, target.Logs)
 	if err != nil {
 		return nil, nil, err
 	}
 	n := int64(max(searchedCopies/len(target.Logs), sampledOriginals))
-	sinceFirst := target.Spans(func(log peek.Log) (from, to int64) {
-		return firsts[log.Partition].Offset, firsts[log.Partition].Offset + n
-	})
-	read, err = target.Read(ctx, append(sinceFirst, bothEnds(target, n)...)...)
-	return originals, sample.Sorted(read.Records), err
+	// The target may keep its records for longer than the source.
+	first := func(log peek.Log) int64 { return max(log.Start, firsts[log.Partition].Offset) }
+	sinceFirst := target.Spans(func(log peek.Log) (from, to int64) { return first(log), min(first(log)+n, log.End) })
+	copies, err := target.Read(ctx, append(sinceFirst, bothEnds(target, n)...)...)
+	if err != nil {
+		return nil, nil, err
+	}
+	var spans []sample.Span
+	for i := range int64(places) {
+		spans = append(spans, target.Spans(func(log peek.Log) (from, to int64) {
+			place := func(i int64) int64 { return first(log) + (log.End-first(log))*i/places }
+			return max(place(i), place(i+1)-n/places), place(i + 1)
+		})...)
+	}
+	spread, err := target.Read(ctx, spans...)
+	if err != nil {
+		return nil, nil, err
+	}
+	between, err := source.ReadAround(ctx, spread.Records, places, searchedOriginals)
+	return sample.Sorted(ends.Records, between), sample.Sorted(copies.Records, spread.Records), err
 }
 
 // bothEnds returns the first and the last n offsets of each partition.
 func bothEnds(t *sample.Topic, n int64) []sample.Span {
-	first := t.Spans(func(log peek.Log) (from, to int64) { return log.Start, log.Start + n })
+	first := t.Spans(func(log peek.Log) (from, to int64) { return log.Start, min(log.Start+n, log.End) })
 	last := t.Spans(func(log peek.Log) (from, to int64) { return max(log.End-n, log.Start+n), log.End })
 	return append(first, last...)
 }

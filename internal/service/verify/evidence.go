@@ -84,7 +84,7 @@ func (p *pass) note(ctx context.Context, r proof.PartitionReport, mark *proof.Ma
 	if (IsComplete(r) || excusesExpired) && !after.Ledger.IsDamaged() {
 		after.Settled = &statetopic.Settled{Target: service.ValueOf(r.TargetRead), LatestValues: HasLatestValues(r), Untimed: r.Untimed}
 	}
-	if sign := p.judgeWriters(ctx, t, r, before, &after); sign != "" {
+	if sign := p.judgeWriters(t, r, before, &after); sign != "" {
 		p.goal.writers[t.Name] = sign
 	}
 	t.Progress.OtherWriter = p.goal.writers[t.Name]
@@ -318,7 +318,7 @@ func countLater(at statetopic.Cursor, r proof.PartitionReport, mark *proof.Mark,
 }
 
 // judgeWriters classifies the new records of a partition that are no first copies. It describes the sign of another writer, or returns "".
-func (p *pass) judgeWriters(ctx context.Context, t *service.Topic, r proof.PartitionReport, before statetopic.PartitionProgress, after *statetopic.PartitionProgress) string {
+func (p *pass) judgeWriters(t *service.Topic, r proof.PartitionReport, before statetopic.PartitionProgress, after *statetopic.PartitionProgress) string {
 	foreign := max(0, after.Foreign+after.LaterForeign-before.Foreign-before.LaterForeign)
 	repeated := after.Repeated + after.LaterRepeated - before.Repeated - before.LaterRepeated
 	copied := max(after.Copied-before.Copied, after.Ledger.Settled()-before.Ledger.Settled()) // the position does not move while duplicates keep arriving
@@ -343,24 +343,27 @@ func (p *pass) judgeWriters(ctx context.Context, t *service.Topic, r proof.Parti
 		after.Doubled = 0
 		return ""
 	}
+	isKnown := true
 	if p.WaivesWriters(t) {
 		after.Explained += foreign
-		repeated = p.secondCopies(ctx, t, r.Source.Partition, before, *after, copied)
+		repeated, isKnown = p.secondCopies(t, before, *after, copied)
 		foreign = 0
 	}
 	switch {
 	case foreign > 0:
 		return service.DescribeWriter(max(foreign, after.Foreign+after.LaterForeign-after.Explained), r.Target)
 	case copied <= 0: // a quiet partition shows nothing
+		return ""
+	case !isKnown: // what the earlier comparisons have shown still holds
 	case repeated <= 0:
 		after.Doubled = 0
 	default:
 		after.Doubled++
-		if after.Doubled >= doubledPasses {
-			return fmt.Sprintf("new records keep arriving twice in %s", r.Target)
-		}
 		p.isDoubled = true
 		p.mayBeDoubled = p.mayBeDoubled || 4*repeated >= copied
+	}
+	if after.Doubled >= doubledPasses {
+		return fmt.Sprintf("new records keep arriving twice in %s", r.Target)
 	}
 	return ""
 }

@@ -31,7 +31,7 @@ type pass struct {
 	stored                         service.Offsets         // nil if they could not be read
 	sourceSettings, targetSettings map[string]proof.Topic  // see settings
 	skipped                        []proof.PartitionReport // of the partitions that are not compared
-	newest                         topicSample             // see valuesArriveTwice
+	copiers                        map[string]copierSign   // of the shared topics
 
 	// isDoubled says that a partition has new copies and new duplicates, and mayBeDoubled that those are as many as a second copier makes.
 	isDoubled, mayBeDoubled bool
@@ -117,6 +117,7 @@ func (p *pass) read(ctx context.Context, within time.Duration) ([]proof.Partitio
 	if err != nil {
 		return nil, err
 	}
+	p.copiers = p.sampleCopiers(ctx, reports)
 	for _, r := range reports {
 		p.note(ctx, r, marks[r.Source])
 	}

@@ -130,6 +130,25 @@ func (s *Servers) Write(c Cluster, partition int32, n int) {
 	time.Sleep(2 * time.Second)
 }
 
+// Numbered returns n records for partition 0 of [Topic], one for each of the last n milliseconds. Their values are a name and a number.
+func Numbered(name string, n int) (records []kgo.Record) {
+	for i := range n {
+		records = append(records, kgo.Record{Topic: Topic, Value: fmt.Append(nil, name, " ", i), Timestamp: time.Now().Add(time.Duration(i-n) * time.Millisecond)})
+	}
+	return records
+}
+
+// Produce writes records with timestamps that are later by a delay, and waits as [Servers.Write] does.
+func (s *Servers) Produce(c Cluster, records []kgo.Record, delay time.Duration) {
+	var batch []*kgo.Record
+	for _, r := range records {
+		r.Timestamp = r.Timestamp.Add(delay)
+		batch = append(batch, &r)
+	}
+	s.Must(c.Client.ProduceSync(s.T.Context(), batch...).FirstErr())
+	time.Sleep(2 * time.Second)
+}
+
 // WriteWithGaps writes n records to partition 0 of the source, and makes the connector skip some offsets once.
 func (s *Servers) WriteWithGaps(n int, skipped ...int64) {
 	for _, offset := range skipped {
