@@ -69,7 +69,11 @@ func (m *Migration) toleratingMovedKeys(others func(offsetmap.Finding) bool) fun
 // drainedTopics returns the target topics to drain. They include those of the last draft, because the last
 // records before the stop need not show that keys move. targets maps the source topics to their targets.
 func (m *Migration) drainedTopics(findings []offsetmap.Finding, targets map[string]string, drafted readers.Census) (topics []string) {
+	var retired []string // these block the cutover until their consumers have moved to a new topic
 	for _, f := range findings {
+		if f.Check == checkid.ConsumersCompactedKeys && !f.Unmade {
+			retired = append(retired, targets[f.Scope])
+		}
 		onlyWaived := f.Accepted != nil && m.drainLimit == 0
 		if movesKeys(f) && !onlyWaived && targets[f.Scope] != "" {
 			topics = append(topics, targets[f.Scope])
@@ -80,7 +84,7 @@ func (m *Migration) drainedTopics(findings []offsetmap.Finding, targets map[stri
 			topics = append(topics, target)
 		}
 	}
-	return collect.SortedUnique(topics)
+	return collect.Without(collect.SortedUnique(topics), func(topic string) bool { return slices.Contains(retired, topic) })
 }
 
 func (m *Migration) topicsToDrain(plan *offsetmap.Plan, past *history.View) []string {
@@ -107,10 +111,10 @@ func (m *Migration) planDrain(ctx context.Context, req planInput, report *prefli
 		earlier = earlier.OnlyInactive()
 	}
 	d := m.newDrain(topics, earlier)
-	blockers, took := d.try(ctx)
+	blockers, took := d.try(ctx, "as a trial of the drain")
 	if len(blockers) == 0 && isNewDraft { // the second trial begins just after a commit, so it spans a whole commit interval
 		first := took
-		blockers, took = d.try(ctx)
+		blockers, took = d.try(ctx, "to measure the wait")
 		if first < d.limit { // otherwise it has waited for a group that is now inactive
 			took = max(took, first)
 		}
@@ -203,7 +207,7 @@ func (m *Migration) drainPlan(ctx context.Context, plan *offsetmap.Plan, past *h
 	e.Accepted = d.waived
 	for _, topic := range topics {
 		if _, skipped := d.groups(topic); len(skipped) > 0 {
-			m.log.WarnContext(ctx, "some consumers of "+topic+" can see keys out of order", "detail", strings.Join(skipped, " "))
+			m.log.WarnContext(ctx, "some consumers can see keys out of order", "topic", topic, "reason", strings.Join(skipped, " "))
 		}
 	}
 	return m.record(ctx, e, nil)
@@ -258,9 +262,9 @@ func (d *drain) waiverOf(scope string) *offsetmap.Acceptance {
 func (d *drain) skipsAll() bool { return d.waiverOf(everyGroup) != nil }
 
 // try waits for the records that the running job has written so far.
-func (d *drain) try(ctx context.Context) (blockers []offsetmap.Finding, took time.Duration) {
+func (d *drain) try(ctx context.Context, purpose string) (blockers []offsetmap.Finding, took time.Duration) {
 	began := d.m.now()
-	blockers = d.await(ctx, nil, "the present records, as a trial of the drain")
+	blockers = d.await(ctx, nil, "the present records, "+purpose)
 	return blockers, d.m.now().Sub(began)
 }
 

@@ -174,7 +174,7 @@ func summaryOfUpdate(r workspace.Result[*migration.Update]) string {
 	case u.Copied && r.Err == nil:
 		return "updated, and the tasks are copying"
 	case u.Idle && r.Err == nil:
-		return "updated, and the tasks run; the source is idle, so no copy was seen"
+		return "updated, and the tasks run; no record is waiting"
 	default:
 		return "updated"
 	}

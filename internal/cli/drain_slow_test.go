@@ -91,3 +91,11 @@ func TestRollback_DrainsATopicThatThePatternSelectedLater(t *testing.T) {
 	j.must(kadm.NewClient(j.connect(j.Target)).CommitAllOffsets(t.Context(), "billing", committed))
 	wantInOutput(t, j.run(3, "users", "rollback"), `group billing has not committed \d+ offsets of topic users-eu`)
 }
+
+func TestDrain_LeavesOutACompactedTopicThatWasReplaced(t *testing.T) {
+	t.Parallel()
+	j := newUsersJob(t, 5, "compact") // billing has read nothing
+	j.start(hashesKeys(5))
+	j.initAll("drain: 1s\naccept: [{check: consumers/compacted-keys, scope: users, reason: no consumer reads it}]")
+	j.run(0, "users", "cutover --dry-run")
+}

@@ -176,6 +176,7 @@ func (h salesHub) rollBack(path string, job *flinktest.Cluster) {
 	h.t.Helper()
 	savepoint := filepath.Join(h.t.TempDir(), "back")
 	h.run(path, 0, "rollback --rewrite-savepoint "+savepoint+" --flink-stopped stopped-with-savepoint --reason checked --by li")
+	h.run(path, 6, "status") // the other producers do not pass for the job
 	h.must(job.Restore(h.t.Context(), savepoint))
 }
 

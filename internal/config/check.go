@@ -56,7 +56,9 @@ func (p *Problems) Principal(field, value string) {
 // duration parses a positive duration. It returns zero for a field that is left out.
 func (p *Problems) duration(field string, text durationText, example string) time.Duration {
 	d, err := usertime.ParseDuration(string(text))
-	if text != "" && (err != nil || d <= 0) {
+	if err == nil && d == 0 {
+		p.Add(field, "%q must be longer than zero: give a duration such as %s, or remove the field", text, example)
+	} else if text != "" && (err != nil || d < 0) {
 		p.Add(field, "%q is not a duration such as %s", text, example)
 	}
 	return d

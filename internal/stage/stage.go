@@ -308,7 +308,10 @@ func (j *judge) idleSince(s Status) time.Time {
 // step returns a step whose arguments have no spaces.
 func step(command, why string) Step { return Step{strings.Fields(command), why} }
 
-const replan = "plan --replace"
+const (
+	replan         = "plan --replace"
+	restartedSince = "the job has been restarted since its stop, so another cutover needs a new draft"
+)
 
 func (j *judge) next(s Status) Step {
 	switch {
@@ -317,6 +320,8 @@ func (j *judge) next(s Status) Step {
 	case j.awaitsCutover(s):
 		_, next := j.pendingCutover()
 		return next
+	case j.paused() && j.Live.JobRuns && j.stopped() && s.Goal != engine.Rollback:
+		return step("cutover --dry-run", restartedSince)
 	}
 	switch s.Stage {
 	case NoConnector:
@@ -425,7 +430,7 @@ func (j *judge) pendingCutover() (why string, next Step) {
 		}
 		why = fmt.Sprintf("the Flink job was stopped at %s with savepoint %s, and the connector has not been started", at, stop.Stop.Savepoint)
 		if j.Live.JobRuns {
-			return why, step("cutover --dry-run", "the job has been restarted since, so another cutover needs a new draft")
+			return why, step("cutover --dry-run", restartedSince)
 		}
 		return why, j.sameCutover("to continue, because nothing is being copied; or restart the Flink job from that savepoint")
 	case history.JobFailed:

@@ -190,6 +190,7 @@ func TestOf_InACutover(t *testing.T) {
 		"the plan is not saved yet": {planned, unplanned, Created, same, true},
 		"returned to Flink":         {planned + ", rollback begin, " + journal.OpFailback + " begin", unplanned, Created, "plan", true},
 		"the job was restarted":     {stopped, func(f *Facts) { f.Plan, f.Live.JobRuns = nil, true }, Created, "cutover --dry-run", false},
+		"restarted after a halt":    {planned, func(f *Facts) { f.Live.JobRuns = true }, Applied, "cutover --dry-run", false},
 		"applied":                   {planned, func(*Facts) {}, Applied, same, true},
 		"the approval is not valid": {planned, func(f *Facts) { f.Files = &Files{} }, Applied, "show", true},
 		"stopped without approval":  {planned, func(f *Facts) { f.Journal.StopRequest.Approved = "" }, Applied, "start --digest PLAN", true},

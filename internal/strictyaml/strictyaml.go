@@ -47,7 +47,7 @@ func Parse(data []byte) (Document, error) {
 func (doc Document) Decode(v any) error {
 	repeated, err := doc.DecodeLast(v)
 	for _, w := range repeated {
-		err = errors.Join(err, fmt.Errorf("line %d: %q is repeated with another value: remove one of the two", w.Line, w.Key))
+		err = errors.Join(err, fmt.Errorf("line %d: %q is repeated with another value: merge the two, or remove one", w.Line, w.Key))
 	}
 	return err
 }
@@ -228,14 +228,21 @@ func jsonName(f reflect.StructField) string {
 	return name
 }
 
+// A formatted type is a text with a format, which Want describes.
+type formatted interface{ Want() string }
+
+// isText reports whether a type takes any text.
 func isText(t reflect.Type) bool {
+	if t.Implements(reflect.TypeFor[formatted]()) {
+		return false
+	}
 	return t.Kind() == reflect.String || t.Kind() == reflect.Pointer && isText(t.Elem())
 }
 
 var leadingZero = regexp.MustCompile(`^[-+]?0[0-9_]`)
 
 func (d *decoder) decodeScalar(path string, n *node, v reflect.Value) {
-	if w, ok := reflect.TypeAssert[interface{ Want() string }](v); ok && n.kind != text {
+	if w, ok := reflect.TypeAssert[formatted](v); ok && n.kind != text {
 		d.mismatch(path, w.Want(), n)
 		return
 	}

@@ -211,21 +211,27 @@ func readOutOfService(ctx context.Context, s *service.Snapshot, f *Facts) (err e
 	topics = slices.DeleteFunc(topics, func(t *service.Topic) bool { return t.LeftBehind || t.Removed })
 	logs := lag.Read(ctx, s.Connector, topics)
 	isMeasured, hasGrown, waits := false, false, false
+	isShared := slices.ContainsFunc(topics, s.WaivesWriters)
 	for _, t := range topics {
 		for partition, stopped := range t.Ends {
 			source, target := logs.Ends(t, partition)
 			isMeasured = true
-			hasGrown = hasGrown || target > stopped.Target
+			if target > stopped.Target && !s.WaivesWriters(t) {
+				hasGrown = true
+			}
 			waits = waits || source > stopped.Source
 		}
 	}
+	recordsShowNothing := !waits || isShared
 	switch isUnfinished := s.Record.Phase == statetopic.Rollback && s.Record.Origin != ""; {
 	case hasGrown:
 		f.Copier = UnknownCopier
 		f.Notes = append(f.Notes, "Flink does not list the old job as running, but the target has received records since the rollback, so the job may run elsewhere")
-	case !isUnfinished && (!isMeasured || !waits && jobName(s) == ""):
+	case !isUnfinished && (!isMeasured || recordsShowNothing && jobName(s) == ""):
 		f.Copier = UnknownCopier
 		f.Notes = append(f.Notes, "neither Flink nor the target's records show whether the old job is running")
+	case !isUnfinished && isShared:
+		f.Notes = append(f.Notes, "the target has other producers, so check that the old job does not run elsewhere before you start it")
 	}
 	return nil
 }
