@@ -3,6 +3,7 @@
 package volume
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -13,7 +14,10 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-const exactlyOnceRate = 20_000
+const (
+	exactlyOnceRate = 20_000
+	busyConnector   = "copy-" + busyTopic
+)
 
 func TestExactlyOnceThroughCrashesARollbackAndASecondCutover(t *testing.T) {
 	j := startBusyJob(t, offsetmap.SinkExactlyOnce, exactlyOnceRate)
@@ -40,41 +44,43 @@ func TestExactlyOnceThroughCrashesARollbackAndASecondCutover(t *testing.T) {
 	j.run(t, 0, j.dir, "rollback", "--rewrite-savepoint", j.job.Restore, "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted")
 	j.flink.Submit(t, j.job)
 	j.awaitCommits(t, "the rollback")
-	j.awaitCaughtUp(t)
 
 	j.cutOver(t)
+	j.stopLoad()
 	j.verifyExactlyOnce(t)
 }
 
 func TestExactlyOnceWorkerSurvivesAStalledTargetWithTheAdvisedHeap(t *testing.T) {
-	j := startBusyJob(t, offsetmap.SinkExactlyOnce, exactlyOnceRate)
-	heap := advisedHeap(t, j.run(t, 0, j.dir, "cutover", "--dry-run"))
-	j.worker.Stop(t)
+	const backlog = 1_000_000
+	// The target's only broker must stay the leader. Kafka 4.3.1 skips the abort marker of a partition without one (KAFKA-20734).
+	s := newBrokers(t, lab.Properties{"broker.session.timeout.ms": "300000"})
+	s.guarantee = offsetmap.SinkExactlyOnce
+	s.startFirstWorker(t)
+	j := &busyJob{stage: s, dir: t.TempDir(), writer: s.source.writer(t, busyTopic, 12)}
+	s.target.recreate(t, busyTopic, 12, 1)
+	j.writer.write(t, backlog)
+	s.run(t, 0, filepath.Join(j.dir, "migration.yaml"), "init", "--start", "earliest", "--name", busyConnector, "--topics", busyTopic, "--tasks", "12",
+		"--source-bootstrap", s.source.address, "--target-bootstrap", s.target.address, "--connect", s.worker.RESTURL)
+	heap := advisedHeap(t, s.run(t, 0, j.dir, "update", "--dry-run"))
+	s.worker.Stop(t)
 	setHeap(t, heap)
-	j.worker.Start(t)
-	j.cutOver(t)
+	s.worker.Start(t)
+	s.setRoundTrips(0, far)
+	s.create(t, busyConnector, readConfig(t, j.dir))
+	await(t, "copies", func() bool { return s.target.count(t, busyTopic) > backlog/4 })
 
-	// The first stall leaves a backlog, so that the second meets full transactions. It outlasts their timeout of a minute.
-	j.target.Suspend(t)
-	time.Sleep(30 * time.Second)
-	j.target.Continue(t)
-	copied := j.target.count(t, busyTopic)
-	await(t, "copies of the backlog", func() bool { return j.target.count(t, busyTopic) > copied+5*exactlyOnceRate })
-	j.target.Suspend(t)
-	time.Sleep(75 * time.Second)
-	t.Logf("the worker holds %d MiB of the advised %d MiB", liveHeap(t, j.worker.PID()), heap)
-	j.target.Continue(t)
-
-	began := time.Now()
-	await(t, "the connector to catch up", func() bool {
-		if !j.worker.Running() {
+	s.target.Suspend(t)
+	time.Sleep(5 * time.Second)
+	t.Logf("the worker holds %d MiB of the advised %d MiB", liveHeap(t, s.worker.PID()), heap)
+	time.Sleep(70 * time.Second) // a transaction expires after a minute
+	s.target.Continue(t)
+	await(t, "the rest of the backlog", func() bool {
+		if !s.worker.Running() {
 			t.Fatal("the worker has died")
 		}
 		j.restartFailedTasks(t)
-		return j.target.lag(t, busyTopic) < smallLag
+		return s.target.count(t, busyTopic) > backlog
 	})
-	t.Logf("the connector has caught up after %.0f s", time.Since(began).Seconds())
-	j.awaitTasksOn(t, j.worker)
 	j.verifyExactlyOnce(t)
 }
 
@@ -82,7 +88,7 @@ func TestExactlyOnceWorkerSurvivesAStalledTargetWithTheAdvisedHeap(t *testing.T)
 // them first, because it has lost its group during the stall.
 func (j *busyJob) restartFailedTasks(t *testing.T) {
 	t.Helper()
-	status, err := j.connect.Status(t.Context(), "copy-"+busyTopic)
+	status, err := j.connect.Status(t.Context(), busyConnector)
 	if err != nil || !slices.ContainsFunc(status.Tasks, func(task connectrest.TaskStatus) bool { return task.State == connectrest.StateFailed }) {
 		return
 	}
@@ -108,7 +114,7 @@ func (j *busyJob) awaitTasksOn(t *testing.T, workers ...*lab.Worker) {
 	}
 	slices.Sort(want)
 	await(t, "running tasks on "+strings.Join(want, " and "), func() bool {
-		status, err := j.connect.Status(t.Context(), "copy-"+busyTopic)
+		status, err := j.connect.Status(t.Context(), busyConnector)
 		var got []string
 		for _, task := range status.Tasks {
 			if task.State != connectrest.StateRunning {
@@ -124,15 +130,13 @@ func (j *busyJob) awaitTasksOn(t *testing.T, workers ...*lab.Worker) {
 // awaitCommits waits until every partition of the target has committed more than what may be in flight now.
 func (j *busyJob) awaitCommits(t *testing.T, after string) {
 	t.Helper()
-	began := time.Now()
 	j.target.awaitStable(t, busyTopic, j.target.ends(t, busyTopic), 10_000)
-	t.Logf("after %s, all partitions copy within %.0f s", after, time.Since(began).Seconds())
+	t.Logf("all partitions commit after %s", after)
 }
 
 // verifyExactlyOnce also counts the records up to the target's end, because a duplicate could follow the last record.
 func (j *busyJob) verifyExactlyOnce(t *testing.T) {
 	t.Helper()
-	j.stopLoad()
 	duplicates := j.target.verify(t, busyTopic, j.writer)
 	written, ends := j.source.count(t, busyTopic), j.target.ends(t, busyTopic)
 	if copied := j.target.countCommitted(t, busyTopic, nil, ends); copied != written || duplicates > 0 {

@@ -227,7 +227,7 @@ func (c *cluster) verify(t testing.TB, topic string, w *writer) (duplicates int)
 	return duplicates
 }
 
-// lag returns the age of the oldest among the last records of a topic's partitions.
+// lag returns the age of the oldest among the last records of a topic's partitions. A transaction marker counts as a record.
 func (c *cluster) lag(t testing.TB, topic string) (most time.Duration) {
 	t.Helper()
 	var newest kadm.ListedOffsets

@@ -68,14 +68,14 @@ type stage struct {
 }
 
 // newBrokers returns a stage without Flink and without a worker.
-func newBrokers(t testing.TB) *stage {
+func newBrokers(t testing.TB, target lab.Properties) *stage {
 	t.Helper()
 	runtime.GOMAXPROCS(runtime.NumCPU() + 4) // the links never wait for another goroutine
 	s := &stage{program: build(t, checkout)}
 	toSource, toTarget := newLink(t, "TOSOURCE", 1), newLink(t, "TOTARGET", 2)
 	setHeap(t, 768)
 	s.lab = lab.Start(t, lab.Options{
-		BrokersOnly: true, Listeners: []lab.Listener{toSource.Listener, toTarget.Listener}, Source: deleteAtOnce, Target: deleteAtOnce,
+		BrokersOnly: true, Listeners: []lab.Listener{toSource.Listener, toTarget.Listener}, Source: deleteAtOnce, Target: target,
 	})
 	s.source = newCluster(t, s.lab.Source, toSource)
 	s.target = newCluster(t, s.lab.Target, toTarget)
@@ -84,15 +84,20 @@ func newBrokers(t testing.TB) *stage {
 
 func newStage(t testing.TB, guarantee offsetmap.SinkGuarantee) *stage {
 	t.Helper()
-	s := newBrokers(t)
+	s := newBrokers(t, deleteAtOnce)
 	s.guarantee = guarantee
 	setHeap(t, 2048)
 	s.flink = flinklab.StartSession(t, flinklab.Flink1Tables)
+	s.startFirstWorker(t)
+	return s
+}
+
+func (s *stage) startFirstWorker(t testing.TB) {
+	t.Helper()
 	s.worker = s.startWorker(t)
 	var err error
 	s.connect, err = connectrest.New(s.worker.RESTURL)
 	must(t, err)
-	return s
 }
 
 func (s *stage) isExactlyOnce() bool { return s.guarantee == offsetmap.SinkExactlyOnce }

@@ -60,7 +60,7 @@ func BenchmarkWatch(b *testing.B) {
 }
 
 func newFleet(b *testing.B) *fleet {
-	f := &fleet{stage: newBrokers(b)}
+	f := &fleet{stage: newBrokers(b, deleteAtOnce)}
 	var err error
 	f.worker, err = connecttest.NewWorker(b.Context(), []string{f.target.Bootstrap},
 		connecttest.WithTopicRefreshInterval(time.Hour), connecttest.WithKafkaOptions(kgo.WithHooks(stall(b.Context().Done()))))
