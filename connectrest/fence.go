@@ -13,17 +13,29 @@ import (
 // commit records long after it. On other workers, FenceTasks has no effect.
 //
 // Workers fence the tasks before every change of offsets, so FenceTasks deletes an offset that no connector has.
-// Writing a real offset again could undo a commit that came after it was read.
+// Writing a real offset again could undo a commit that came after it was read. Workers cannot delete an offset
+// of a connector with [Config.HasOwnOffsetsTopic]. Such a MirrorSourceConnector gets an invalid offset instead,
+// which it refuses after the fencing.
 //
 // The error is [ErrNotStopped] if the connector is not STOPPED, and [ErrOutcomeUnknown] if the workers could not
 // run a transaction, as when they lack an ACL.
 func (c *Client) FenceTasks(ctx context.Context, name string) error {
 	const attempts = 3 // before Kafka 3.8, the attempt that aborts a transaction fails (KAFKA-16570)
-	unused := Offset{Partition: json.RawMessage(`{"cluster":"flinkmm2-fence","partition":0,"topic":"flinkmm2-fence"}`)}
+	config, err := c.Config(ctx, name)
+	if err != nil {
+		return err
+	}
+	entry := Offset{Partition: json.RawMessage(`{"flinkmm2":"fence"}`), Offset: json.RawMessage(`{"offset":0}`)}
+	if !config.HasOwnOffsetsTopic() || !IsMirrorSource(config["connector.class"]) {
+		entry = Offset{Partition: json.RawMessage(`{"cluster":"flinkmm2-fence","partition":0,"topic":"flinkmm2-fence"}`)}.Clear()
+	}
 	for attempt := 1; ; attempt++ {
 		// No read shows whether this write has succeeded, so only the response counts.
-		r := request{method: http.MethodPatch, body: sendOffsets([]Offset{unused.Clear()}), needs: featureAlter, out: &changedOffsets{}}
+		r := request{method: http.MethodPatch, body: sendOffsets([]Offset{entry}), needs: featureAlter, out: &changedOffsets{}}
 		err := c.do(ctx, r.on(name, "offsets"))
+		if errors.Is(err, ErrRejected) { // the connector sees the entry only after the fencing
+			return nil
+		}
 		if !errors.Is(err, ErrOutcomeUnknown) || attempt == attempts || c.retry.Budget < 0 {
 			return err
 		}
@@ -31,4 +43,11 @@ func (c *Client) FenceTasks(ctx context.Context, name string) error {
 			return ended(sleepErr, err)
 		}
 	}
+}
+
+// HasOwnOffsetsTopic reports whether workers with exactly-once support may store the connector's offsets outside
+// their own offsets topic. A request that deletes such an offset times out, because the worker commits
+// its transaction before it writes the deletion (ConnectorOffsetBackingStore.set).
+func (c Config) HasOwnOffsetsTopic() bool {
+	return c["offsets.storage.topic"] != "" || c["producer.override.bootstrap.servers"] != ""
 }

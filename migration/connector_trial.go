@@ -164,7 +164,8 @@ func (c *cutover) tryConnector(ctx context.Context) error {
 }
 
 // tryTransaction makes workers with exactly-once support change the stopped connector's offsets, as they must after the
-// stop. A trial connector has other transactional ids, and writes no offset.
+// stop. A trial connector has other transactional ids, and writes no offset. For a connector with its own offsets topic,
+// this shows only that the workers can read that topic.
 func (c *cutover) tryTransaction(ctx context.Context) error {
 	m := c.m
 	if enabled, _ := preflight.ExactlyOnceWorkers(ctx, m.connect); !enabled { // these workers have just validated the connector's config

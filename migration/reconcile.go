@@ -44,6 +44,8 @@ type goalResult struct {
 	untouched []journal.PartitionEnd
 	// operator has the waived findings about an operator that might resume the connector.
 	operator []offsetmap.Finding
+	// unfenced has the waived finding about tasks that could not be fenced.
+	unfenced []offsetmap.Finding
 	// added has the digests of the offsets that a rollback leaves for the topics that updates have added.
 	added map[string]string
 }
@@ -262,6 +264,9 @@ func (r *reconciler) settle(ctx context.Context) error {
 		return preflight.Blocked(r.observer.unsettled(r.observer.describeWriters(ctx, r.producers)))
 	case r.settles == maxSettles:
 		r.producers, _ = r.observer.readProducers(ctx) // the second reading reports a failure
+	}
+	if err := r.fence(ctx); err != nil {
+		return err
 	}
 	return r.m.awaitLateCommits(ctx)
 }

@@ -85,8 +85,9 @@ type RolledBack struct {
 //
 // If the cutover has drained a topic, Rollback drains it again after the stop: see [WithDrain].
 //
-// Four cases block until they are waived in [RollbackOptions.Acceptances]:
+// Five cases block until they are waived in [RollbackOptions.Acceptances]:
 //
+//   - rollback/not-fenced: workers with exactly-once support could not fence the stopped tasks.
 //   - rollback/operator: Strimzi might resume the connector. With [WithConnectorResource], Rollback
 //     sets the resource's state to stopped, and never deletes the connector.
 //   - rollback/start-unrecorded: the offsets have advanced, but the journal has no start
@@ -127,7 +128,7 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 		}
 		end := journal.Entry{Act: journal.OpRollback, Phase: journal.PhaseDone, Plan: plan.Digest}
 		if err == nil {
-			end.Accepted = r.operator
+			end.Accepted = slices.Concat(r.unfenced, r.operator)
 		}
 		if r.seen.Settled { // even if no rollback offsets were computed
 			stored := valueOf(r.seen.Stored)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/service"
@@ -18,8 +19,24 @@ import (
 // waiting shows that, so the step that has waited records it in the journal for the later steps.
 
 func (m *Migration) awaitLateCommits(ctx context.Context) error {
-	service.FenceOrWarn(ctx, m.connect, m.connector, m.log)
 	return m.wait(ctx, "late offset commits from stopped tasks (the flush timeout plus one second)", m.flushTimeout+time.Second)
+}
+
+// fence fences the stopped tasks. If that fails, the rollback of a started connector needs a waiver, because the old job
+// would copy the records again that such a task still commits.
+func (r *reconciler) fence(ctx context.Context) error {
+	m := r.m
+	if r.goal != engine.Rollback || valueOf(r.seen.History).StartEnds == nil {
+		service.FenceOrWarn(ctx, m.connect, m.connector, m.log)
+		return nil
+	}
+	err := service.Fence(ctx, m.connect, m.connector)
+	if err == nil || ctx.Err() != nil {
+		return err
+	}
+	failure := waivable(checkid.RollbackNotFenced, m.connector, "the connector is STOPPED, but the workers could not fence its tasks, so a frozen worker could still commit records: %v", err)
+	r.unfenced = slices.DeleteFunc(offsetmap.Accept([]offsetmap.Finding{failure}, r.wave.acceptances), func(f offsetmap.Finding) bool { return f.Check != failure.Check })
+	return preflight.Blocked(r.unfenced)
 }
 
 // settleBeforeStop waits while Flink still runs, if the connector may have run and the journal

@@ -231,7 +231,7 @@ func TestTheRemedyOfALaterStepSaysHowToWaive(t *testing.T) {
 		switch c.ID {
 		case "rollback/another-form":
 			scope = "for <SCOPE>, the form that the finding names"
-		case "rollback/overtaken", "rollback/proof-failed", "rollback/start-unrecorded", "rollback/unverified":
+		case "rollback/not-fenced", "rollback/overtaken", "rollback/proof-failed", "rollback/start-unrecorded", "rollback/unverified":
 			scope = "for <CONNECTOR>"
 		case "earlier/offsets-changed":
 			scope = "for <TOPIC>"
@@ -354,6 +354,7 @@ var reportedElsewhere = map[string]testedBy{
 	"rollback/group-unknown":          {contradicted, committed},
 	"rollback/not-done":               {rollbackTest, rollbackTest},
 	"rollback/operator":               {"migration.TestRollbackRefusesWhileStrimziMayResumeTheConnector", committed},
+	"rollback/not-fenced":             {"workspace.TestRollback_NeedsAWaiverIfItCannotFence", "workspace.TestRollback_FencesTheTaskOfAFrozenWorker"},
 	"rollback/not-settled":            {"migration.TestACommitBetweenTwoSamplesIsDetected", committed},
 	"rollback/nothing-started":        {rollbackTest, rollbackTest},
 	"rollback/offset-absent":          {rollbackTest, rollbackTest},

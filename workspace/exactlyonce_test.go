@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/workspace"
 	"github.com/flinkmm2/flinkmm2/workspace/workspacetest"
 )
@@ -58,8 +59,7 @@ func TestRollback_FencesTheTaskOfAFrozenWorker(t *testing.T) {
 	}
 }
 
-func TestCutover_KeepsTheJobIfTheWorkersCannotRunATransaction(t *testing.T) {
-	f, w := onExactlyOnceWorkers(t)
+func (f *fixture) denyFirstTask() {
 	f.TargetCluster.ControlKey(kmsg.InitProducerID.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		f.TargetCluster.KeepControl()
 		request := r.(*kmsg.InitProducerIDRequest)
@@ -67,6 +67,24 @@ func TestCutover_KeepsTheJobIfTheWorkersCannotRunATransaction(t *testing.T) {
 		refusal.ErrorCode = kerr.TransactionalIDAuthorizationFailed.Code
 		return refusal, nil, request.TransactionalID != nil && *request.TransactionalID == firstTaskID
 	})
+}
+
+func TestRollback_NeedsAWaiverIfItCannotFence(t *testing.T) {
+	f, w := onExactlyOnceWorkers(t)
+	f.StartLoad()
+	f.cutover(w, workspace.CutoverOptions{})
+	f.StopLoad()
+	f.denyFirstTask()
+	if _, err := w.Rollback(t.Context(), workspace.RollbackOptions{}); err == nil || !strings.Contains(err.Error(), "rollback/not-fenced") {
+		t.Fatalf("the error is %v, want rollback/not-fenced", err)
+	}
+	f.must(w.Waive(offsetmap.Acceptance{Check: "rollback/not-fenced", Scope: "copy", By: "li", Reason: "every worker answers"}))
+	f.rollBack(w)
+}
+
+func TestCutover_KeepsTheJobIfTheWorkersCannotRunATransaction(t *testing.T) {
+	f, w := onExactlyOnceWorkers(t)
+	f.denyFirstTask()
 	draft, err := w.DryRun(t.Context())
 	f.must(err)
 	_, err = w.Cutover(t.Context(), workspace.CutoverOptions{Approval: migration.Approval{Digest: draft.Digest, By: "ana"}})

@@ -45,11 +45,10 @@ are the root, the workers' name and their settings. With helm template and Argo 
   {{- if ne $installed "preparing" }}
     {{- fail (printf "nothing was changed, because the workers cannot go from %s to %s exactly-once support in one step. First set workers.exactlyOnce to preparing, and wait with: %s" $installed $wanted $wait) }}
   {{- end }}
-  {{- /* A rollout of preparing that has failed can always be reverted to disabled. */}}
   {{- $isObserved := eq (dig "status" "observedGeneration" 0 $workers | int) (dig "metadata" "generation" 0 $workers | int) }}
   {{- $isReplaced := eq (dig "status" "updatedReplicas" 0 $workers | int) (dig "status" "replicas" 0 $workers | int) }}
-  {{- if and (eq $wanted "enabled") (not (and $isObserved $isReplaced)) }}
-    {{- fail (print "nothing was changed, because some workers do not have workers.exactlyOnce: preparing yet. Try again after: " $wait) }}
+  {{- if not (and $isObserved $isReplaced) }}
+    {{- fail (print "nothing was changed, because some workers do not have workers.exactlyOnce: preparing yet. Try again after: " $wait ". If that rollout cannot finish, undo it with helm rollback") }}
   {{- end }}
 {{- end }}
 {{- end }}

@@ -108,6 +108,9 @@ func (w *Worker) alterOffsets(r *request) (answer, *restError) {
 				return err
 			}
 		}
+		if c, _ := w.lookup(r.name()); c.failsToDelete(entries) { // modifyOffsets has found the connector
+			return internalError("Timed out while attempting to modify offsets for source connector %s", r.name())
+		}
 		fitting := slices.DeleteFunc(slices.Clone(entries), func(e offsetEntry) bool { return e.isTooLarge(r.name()) })
 		if f := r.partial; f != nil {
 			fitting = fitting[:min(max(0, f.Entries), len(fitting))]

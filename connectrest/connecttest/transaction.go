@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -74,4 +75,11 @@ func (c *connector) fenceTasks(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// failsToDelete reports whether the entries delete an offset that is stored on another cluster than the worker's.
+// A real worker commits its transaction before it writes such a deletion. The caller holds w.mu.
+func (c *connector) failsToDelete(entries []offsetEntry) bool {
+	isElsewhere := cmp.Or(c.config.overrides()["bootstrap.servers"], c.w.bootstrap) != c.w.bootstrap
+	return c.w.opts.exactlyOnce && isElsewhere && slices.ContainsFunc(entries, func(e offsetEntry) bool { return e.offset == nil })
 }

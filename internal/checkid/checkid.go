@@ -235,6 +235,7 @@ const (
 	RollbackGroupMoved           = "rollback/group-moved"
 	RollbackGroupUnknown         = "rollback/group-unknown"
 	RollbackNotDone              = "rollback/not-done"
+	RollbackNotFenced            = "rollback/not-fenced"
 	RollbackNotSettled           = "rollback/not-settled"
 	RollbackNothingStarted       = "rollback/nothing-started"
 	RollbackOffsetAbsent         = "rollback/offset-absent"

@@ -37,6 +37,7 @@ var clientPrefixes = []ClientPrefix{
 	{ProducerPrefix, Producer},
 	{"source.admin.", Admin},
 	{"target.admin.", Admin},
+	{"admin.override.", Admin},
 	{"admin.", Admin},
 	{"source.cluster.", Admin}, // config/unread-prefix reports the other unread keys
 	{"target.cluster.", Admin},

@@ -47,7 +47,7 @@ func Fence(ctx context.Context, workers preflight.Connect, connector string) err
 	return nil
 }
 
-// FenceOrWarn is [Fence] for a stop or a rollback. Those must also work for a connector that cannot run a transaction.
+// FenceOrWarn is [Fence] for a step that must also work for a connector that cannot run a transaction.
 func FenceOrWarn(ctx context.Context, workers preflight.Connect, connector string, log *slog.Logger) {
 	if err := Fence(ctx, workers, connector); err != nil && ctx.Err() == nil {
 		log.WarnContext(ctx, "the stopped tasks are not fenced, so a frozen worker could still write records: shut down any worker that does not answer",

@@ -479,6 +479,9 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 	}
 	writes := map[offsetmap.TopicPartition]offsetmap.Write{}
 	for tp, offset := range first {
+		if offset == 0 && stored[tp].IsNone() && u.cannotDeleteOffsets(ctx) {
+			continue
+		}
 		if writes[tp], err = service.Next(offset).Write(); err != nil {
 			return err
 		}
@@ -512,6 +515,11 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 		return err
 	}
 	return u.needsRepair(reasons)
+}
+
+// cannotDeleteOffsets reports whether the workers would fail to delete an offset, which is how a partition returns to offset 0.
+func (u *updater) cannotDeleteOffsets(ctx context.Context) bool {
+	return u.wanted.HasOwnOffsetsTopic() && u.IsTransactional(ctx)
 }
 
 // continueEarlierCopy moves the start of a new copy to the offsets that Connect has kept under its name, so that it neither skips nor

@@ -354,6 +354,8 @@ func (u *updater) concerns(f offsetmap.Finding, earlier []offsetmap.Finding) boo
 		return false
 	case checkid.ConfigSourceCluster: // it is judged by the new config's address in both lists
 		return true
+	case checkid.ConfigExactlyOnce: // the workers may have changed since the approval
+		return isNew || f.Severity == offsetmap.Block && u.State == statetopic.Running
 	case checkid.ConnectorGitOps: // the tool's own change can be approved
 		return len(u.Keys) > 0 || u.does(Start)
 	case checkid.ConnectorResource: // an interrupted update may have patched it
@@ -413,7 +415,12 @@ func (u *updater) checkKeys(ctx context.Context, approved connectrest.Config) (f
 func (u *updater) checkAdded(ctx context.Context) (found []offsetmap.Finding, _ error) {
 	found = u.checkUnlisted(ctx)
 	// A rewind to offset 0 removes the stored offset.
-	beginsAtFirst := len(u.Added) > 0 || slices.ContainsFunc(u.Rewinds, func(r Rewind) bool { return r.To == 0 })
+	removesOffset := slices.ContainsFunc(u.Rewinds, func(r Rewind) bool { return r.To == 0 })
+	if removesOffset && u.cannotDeleteOffsets(ctx) {
+		found = append(found, unsafe("offsets", "a repair from offset 0 deletes an offset, which workers with exactly-once support can do only in their own offsets topic: "+
+			"end this copy, and make a new one from earliest under another connector name"))
+	}
+	beginsAtFirst := len(u.Added) > 0 || removesOffset
 	if beginsAtFirst && !readsFromStart(u.wanted) {
 		found = append(found, unsafe(resetKey, "the connector would skip the records that a partition already has: set source.consumer.%s to earliest", resetKey))
 	}

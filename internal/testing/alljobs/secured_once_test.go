@@ -230,7 +230,7 @@ func TestSecuredExactlyOnceOnWorkersOfTheSource(t *testing.T) {
 	s.run(0, s.approval(file, "cutover")...)
 	s.checkCount(routesOf(j)...)
 	j.Restore = filepath.Join(t.TempDir(), "rollback")
-	s.run(0, "rollback", "--rewrite-savepoint", j.Restore, "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted")
+	s.run(0, "-f", file, "rollback", "--rewrite-savepoint", j.Restore, "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted")
 	s.flink.Submit(t, j.Copy)
 	s.checkCount(routesOf(j)...)
 }

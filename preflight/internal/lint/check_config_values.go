@@ -206,8 +206,10 @@ func exactlyOnceOffsets(c *Connector) {
 	if v := c.Config[key]; v != "" {
 		c.Warn(key, "with exactly-once, offsets are stored in the topic %s", v)
 	}
-	if c.mayBeExactlyOnce() && len(c.missingOffsetClients()) > 0 && !c.hasExactlyOnceWorkers() { // otherwise config/exactly-once blocks
-		c.Warn(mm2config.KeyProducerBootstrap, "with exactly.once.support=required, offsets are stored on the producer's cluster, not on the worker's cluster")
+	isTransactional := c.mayBeExactlyOnce() || c.hasExactlyOnceWorkers()
+	if isTransactional && c.Config[mm2config.KeyProducerBootstrap] != "" {
+		c.Warn(mm2config.KeyProducerBootstrap, "with exactly-once support, offsets are stored on the producer's cluster, where Connect cannot delete one. "+
+			"A repair from offset 0 is then impossible, and so is removing the offsets of a cutover that has not started. Workers that belong to the target have neither limit")
 	}
 }
 
