@@ -77,6 +77,7 @@ func TestCutover_EachConditionHaltsAnApprovedCutover(t *testing.T) {
 		arise   func(*runningJob)
 		check   string // that reports it, or
 		differs string // the difference from the draft
+		drains  bool   // the job moves keys
 	}{
 		"The approval has expired, or does not cover the attestations and waivers": {
 			at: stopRecorded, killed: true, differs: "an attestation has changed",
@@ -104,6 +105,9 @@ func TestCutover_EachConditionHaltsAnApprovedCutover(t *testing.T) {
 		},
 		"The job did more than the connector will": {
 			at: beforeStop, check: "boundary/content-changed", arise: func(j *runningJob) { j.write("alter", 5) },
+		},
+		"A consumer group has not finished the drain in time": {
+			at: beforeStop, drains: true, check: "boundary/drain", arise: func(j *runningJob) { j.send(0, 3, withKey) },
 		},
 		"The savepoint does not show where the job stopped": {
 			at: stopRecorded, killed: true, check: "source/position-missing",
@@ -165,7 +169,12 @@ func TestCutover_EachConditionHaltsAnApprovedCutover(t *testing.T) {
 			if c.check != "" && !slices.Contains(conditions[name], c.check) {
 				t.Errorf("%s is not a check of the condition", c.check)
 			}
-			j := newRunningJob(t, faultyCopies)
+			var j *runningJob
+			if c.drains {
+				j = newHashingJob(t)
+			} else {
+				j = newRunningJob(t, faultyCopies)
+			}
 			draft, p := j.draft(), j.process()
 			if c.killed {
 				_, _ = p.killedAt(c.at).cutover(draft)

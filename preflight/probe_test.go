@@ -10,6 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/catalog"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -126,8 +128,9 @@ func TestACheckThatCouldNotRunAdvisesNoAbort(t *testing.T) {
 				t.Errorf("%s: %s", c.ID, text)
 			}
 		}
-		if got := preflight.Remedies([]offsetmap.Finding{{Check: c.ID}, couldNotRun}); got[c.ID] != c.Remedy {
-			t.Errorf("%s: what was seen beside it is mended by %q", c.ID, got)
+		entry, _ := catalog.Lookup(c.ID)
+		if got := preflight.Remedies([]offsetmap.Finding{{Check: c.ID}, couldNotRun}); got[c.ID] != hint.Go.Expand(entry.Remedy) {
+			t.Errorf("%s: a finding that was seen too has the remedy %q, want the catalog's", c.ID, got)
 		}
 	}
 }

@@ -21,8 +21,9 @@ func TestInit_WritesANewCopyWithoutAJob(t *testing.T) {
 	}
 	found, err := workspace.Init(t.Context(), f.path, setup, workspace.Options{})
 	f.must(err)
-	if found.Assessment != nil || len(found.Topics) != 1 || strings.Contains(f.text(), "TODO") {
-		t.Errorf("got %+v and this file, want one topic, no assessment and no TODO:\n%s", found, f.text())
+	asksOnlyAboutTheUsedTarget := strings.Count(f.text(), "TODO") == 1 && strings.Contains(f.text(), `# sharedTargets: ["orders"] # TODO`)
+	if found.Assessment != nil || len(found.Topics) != 1 || !asksOnlyAboutTheUsedTarget {
+		t.Errorf("got %+v and this file, want one topic, no assessment and only the TODO of sharedTargets:\n%s", found, f.text())
 	}
 	m, err := config.Read(f.path)
 	f.must(err)

@@ -94,7 +94,7 @@ func TestInit_WritesEveryWaiverThatTheDryRunNeeds(t *testing.T) {
 	defer admin.Close()
 	_, err = admin.UpdatePartitions(t.Context(), workspacetest.Partitions, "narrow")
 	f.must(err)
-	f.edit("# accept:", "accept:", "#   - {check:", "  - {check:")
+	f.edit("# drain:", "drain:")
 	_, err = f.dryRun()
 	f.must(err)
 }
