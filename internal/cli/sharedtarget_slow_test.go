@@ -4,7 +4,10 @@ package cli
 
 import (
 	"bytes"
+	"context"
 	"errors"
+	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -13,10 +16,258 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 )
+
+// A salesHub is a target whose topic sales has several producers.
+type salesHub struct {
+	*settest.Env
+	t *testing.T
+}
+
+func newSalesHub(t *testing.T) salesHub {
+	t.Helper()
+	h := salesHub{settest.Start(t), t}
+	h.CreateTopic(h.Target, "sales")
+	return h
+}
+
+func (h salesHub) must(err error) {
+	h.t.Helper()
+	if err != nil {
+		h.t.Fatal(err)
+	}
+}
+
+func (h salesHub) client(c *kfake.Cluster, opts ...kgo.Opt) *kgo.Client {
+	client, err := kgo.NewClient(append(opts, kgo.SeedBrokers(c.ListenAddrs()...), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0))...)
+	h.must(err)
+	h.t.Cleanup(client.Close)
+	return client
+}
+
+// repeat calls do until the test ends, or until stop is called.
+func (h salesHub) repeat(do func() error) (stop func()) {
+	ctx, cancel := context.WithCancel(h.t.Context())
+	var running sync.WaitGroup
+	running.Go(func() {
+		for ctxtime.Sleep(ctx, 50*time.Millisecond) == nil {
+			if err := do(); err != nil && ctx.Err() == nil {
+				h.t.Error(err)
+			}
+		}
+	})
+	stop = func() {
+		cancel()
+		running.Wait()
+	}
+	h.t.Cleanup(stop)
+	return stop
+}
+
+// A salesProducer numbers its records in each partition of sales.
+type salesProducer struct {
+	name    string
+	cluster *kfake.Cluster
+	client  *kgo.Client
+	written int
+	stop    func()
+}
+
+func (p *salesProducer) write(ctx context.Context, n int) error {
+	var records []*kgo.Record
+	for range n {
+		for partition := range int32(settest.Partitions) {
+			records = append(records, &kgo.Record{Topic: "sales", Partition: partition, Value: fmt.Appendf(nil, "%s %d-%d", p.name, partition, p.written)})
+		}
+		p.written++
+	}
+	return p.client.ProduceSync(ctx, records...).FirstErr()
+}
+
+// addRegion starts a source cluster that has n records in each partition, and keeps getting more.
+func (h salesHub) addRegion(name string, n int) *salesProducer {
+	p := &salesProducer{name: name, cluster: h.Kafka(name)}
+	h.CreateTopic(p.cluster, "sales")
+	p.client = h.client(p.cluster)
+	h.must(p.write(h.t.Context(), n))
+	p.stop = h.repeat(func() error { return p.write(h.t.Context(), 1) })
+	return p
+}
+
+// addLocalProducer starts a producer on the target that nearly always has an open transaction.
+func (h salesHub) addLocalProducer() {
+	ctx := h.t.Context()
+	p := &salesProducer{name: "local", client: h.client(h.Target, kgo.TransactionalID("local"))}
+	next := func() error {
+		return errors.Join(p.client.EndTransaction(ctx, kgo.TryCommit), p.client.BeginTransaction(), p.write(ctx, 2))
+	}
+	for range 20 {
+		h.must(next())
+	}
+	h.repeat(next)
+}
+
+// addJob starts a job that copies a region. All jobs have the same name.
+func (h salesHub) addJob(region *salesProducer, changes ...func(*flinktest.Config)) *flinktest.Cluster {
+	cfg := flinktest.Config{
+		Name: "sales", Source: region.cluster.ListenAddrs(), Target: h.Target.ListenAddrs(), Topics: []string{"sales"}, SavepointDir: "file://" + h.t.TempDir(),
+	}
+	for _, change := range changes {
+		change(&cfg)
+	}
+	job, err := flinktest.NewCluster(h.t.Context(), cfg)
+	h.must(err)
+	h.t.Cleanup(job.Close)
+	h.must(job.CatchUp(h.t.Context()))
+	return job
+}
+
+func (h salesHub) file(name string) string { return filepath.Join(h.Set.Dir, name, "migration.yaml") }
+
+// run runs a command on a file or a directory, requires an exit status, and returns all output.
+func (h salesHub) run(path string, status int, command string) string {
+	h.t.Helper()
+	out, errs, got := typeIn(h.t, "-f "+path+" "+command)
+	h.t.Logf("$ %s\n%s%s", command, out, errs)
+	if got != status {
+		h.t.Fatalf("%s has the exit status %d, want %d", command, got, status)
+	}
+	return out + errs
+}
+
+func (h salesHub) initialize(path string, region *salesProducer, flags string) string {
+	h.t.Helper()
+	return h.run(path, 0, fmt.Sprintf("init %s --source-bootstrap %s --target-bootstrap %s --connect %s",
+		flags, region.cluster.ListenAddrs()[0], h.Target.ListenAddrs()[0], h.Worker.URL))
+}
+
+func (h salesHub) attest(path string) {
+	h.Edit(path, `by: ""`, "by: li")
+	h.Edit(path, "{value: false}", "{value: true}")
+	h.Edit(path, "# maxDuplicates", "maxDuplicates")
+}
+
+// share uncomments the statement, which must be the only decision that init asks for. It also shortens the waits.
+func (h salesHub) share(path string) {
+	h.t.Helper()
+	text, err := os.ReadFile(path)
+	h.must(err)
+	if regexp.MustCompile(`accept:|rename:|no waiver`).Match(text) {
+		h.t.Fatalf("init asks for more than the statement:\n%s", text)
+	}
+	h.Edit(path, `# sharedTargets: ["sales"]`, "window: 100ms\n"+`sharedTargets: ["sales"]`)
+	if strings.Contains(string(text), "flushTimeout") {
+		h.Edit(path, "flushTimeout: 30s", "flushTimeout: 200ms")
+	}
+}
+
+// approve runs the dry run of a command, and approves it.
+func (h salesHub) approve(path, command string) (draft, result string) {
+	h.t.Helper()
+	draft = h.run(path, 0, command+" --dry-run")
+	digests := regexp.MustCompile(`sha256:\w{64}`).FindAllString(draft, -1)
+	return draft, h.run(path, 0, command+" --by li --approve "+digests[len(digests)-1])
+}
+
+// rollBack returns a migration to its job.
+func (h salesHub) rollBack(path string, job *flinktest.Cluster) {
+	h.t.Helper()
+	savepoint := filepath.Join(h.t.TempDir(), "back")
+	h.run(path, 0, "rollback --rewrite-savepoint "+savepoint+" --flink-stopped stopped-with-savepoint --reason checked --by li")
+	h.run(path, 6, "status") // the other producers do not pass for the job
+	h.must(job.Restore(h.t.Context(), savepoint))
+}
+
+// wantOnce ends a region's load, and requires that the target gets each of its records once and in order.
+func (h salesHub) wantOnce(region *salesProducer) {
+	h.t.Helper()
+	region.stop()
+	h.must(region.write(h.t.Context(), 1))
+	ctx, cancel := context.WithTimeout(h.t.Context(), time.Minute)
+	defer cancel()
+	reader := h.client(h.Target, kgo.ConsumeTopics("sales"))
+	read := map[int32]int{}
+	for read[0]+read[1] < settest.Partitions*region.written {
+		fetches := reader.PollFetches(ctx)
+		h.must(fetches.Err())
+		for r := range fetches.RecordsAll() {
+			if !strings.HasPrefix(string(r.Value), region.name) {
+				continue
+			}
+			if want := fmt.Sprintf("%s %d-%d", region.name, r.Partition, read[r.Partition]); string(r.Value) != want {
+				h.t.Fatalf("the target has %q at offset %d, want %q", r.Value, r.Offset, want)
+			}
+			read[r.Partition]++
+		}
+	}
+}
+
+func (h salesHub) wantHealthy(path string) {
+	h.t.Helper()
+	if status := h.run(path, 0, "status -o json"); !strings.Contains(status, `"lagSeconds"`) || strings.Contains(status, "lagIsUpperBound") {
+		h.t.Error("the status has no exact lag")
+	}
+	h.run(path, 0, "watch")
+}
+
+// addSharedMigration writes the migration of a job whose target has a local producer.
+func (h salesHub) addSharedMigration() (region *salesProducer, job *flinktest.Cluster, path string) {
+	region = h.addRegion("east", 20)
+	job = h.addJob(region)
+	h.addLocalProducer()
+	path = h.file("sales")
+	h.initialize(path, region, "--flink "+job.URL+" --job sales")
+	h.attest(path)
+	h.share(path)
+	return region, job, path
+}
+
+func TestSharedTargets_WithALocalProducer(t *testing.T) {
+	t.Parallel()
+	h := newSalesHub(t)
+	east, job, path := h.addSharedMigration()
+
+	draft, result := h.approve(path, "cutover")
+	wantInOutput(t, draft, `^waiver`, `for sales, by sharedTargets`)
+	wantInOutput(t, result, `done and proven`, `has caught up`)
+	h.wantHealthy(path)
+	h.rollBack(path, job)
+	h.wantOnce(east)
+
+	h.Edit(path, `sharedTargets: ["sales"]`, `sharedTargets: [sale]`)
+	wantInOutput(t, h.run(path, 2, "cutover --dry-run"), `sharedTargets\[0\]: the connector writes to no topic sale: .*\(sales\)`)
+}
+
+func TestSharedTargets_WithNewCopiesOfTwoRegions(t *testing.T) {
+	t.Parallel()
+	h := newSalesHub(t)
+	east, north := h.addRegion("east", 50), h.addRegion("north", 50)
+	const flags = "--start earliest --topics sales --name "
+	h.initialize(h.file("east"), east, flags+"east")
+	h.Edit(h.file("east"), "\ntopics:", "\nwindow: 100ms\nsharedTargets: [sales]\ntopics:")
+	h.approve(h.file("east"), "update")
+	h.wantOnce(east)
+
+	h.initialize(h.file("north"), north, flags+"north")
+	h.share(h.file("north"))
+	draft, result := h.approve(h.file("north"), "update")
+	wantInOutput(t, draft, `other producers may write to sales`)
+	if strings.Contains(result, "idle") {
+		t.Error("the update has seen no copy")
+	}
+	h.wantOnce(north)
+	h.run(h.Set.Dir, 0, "watch")
+
+	h.initialize(h.file("again"), east, flags+"again")
+	h.share(h.file("again"))
+	wantInOutput(t, h.run(h.file("again"), 3, "update --dry-run"), `connector/double-writer east:`, `connector/unsafe-update sales-0:`)
+}
 
 func TestSharedTargets_DoNotCoverASecondCopierBeforeTheCutover(t *testing.T) {
 	t.Parallel()
