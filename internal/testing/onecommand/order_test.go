@@ -23,6 +23,8 @@ import (
 const consumerLag = 20 * time.Second
 
 // TestKeyOrder replaces a job that hashes keys from 2 partitions into 6, and rolls back.
+//
+//nolint:tparallel // the servers of other tests would lengthen the pause beyond consumerLag
 func TestKeyOrder(t *testing.T) {
 	if !*everyVersion {
 		t.Skip("it needs -onecommand.all")
