@@ -158,7 +158,7 @@ workers:
   replicas: 3
   # The group.id, and the beginning of the internal topics' names. By default, NAME-connect. As with name, stop every connector before you change it.
   groupId: ""
-  # enabled makes every connector copy exactly once. Running workers must all have preparing first, also on the way back: see docs/consumers.md.
+  # enabled makes every connector copy exactly once. Running workers must all have preparing first, also before you disable it: see docs/consumers.md.
   exactlyOnce: disabled
   # These override those of docker/mm2/connect-mm2.properties. With fewer than three brokers and no migration, lower the
   # three *.storage.replication.factor, because the workers then create their internal topics.
