@@ -91,6 +91,9 @@ func (m *Migration) untriedFindings(ctx context.Context, facts preflight.Facts, 
 	hasOffsets := func(log offsetmap.Range) bool { return log.Start != log.End }
 	switch protocol := config["target.cluster.security.protocol"]; {
 	case protocol == "" || protocol == "PLAINTEXT":
+	case service.KeepsOffsets(ctx, m.connect, config):
+		return toConfirm("producer", "Confirm that the connector's producer may write to its offsets topic on the target. "+
+			"That is not tried before the stop, because these workers could not delete the trial's offset.")
 	case !slices.ContainsFunc(slices.Collect(maps.Values(facts.Ranges)), hasOffsets):
 		return toConfirm("producer", ofProducer+"the source has no record to try it with.")
 	case !m.targetRefusesTrial(ctx) && !m.isTransactional(ctx):

@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -147,12 +148,13 @@ func (o *observer) readClusterState(ctx context.Context) engine.Observed {
 		Stored: mapFact(facts.Stored, func(all []connectrest.Offset) (engine.Stored, error) {
 			return mirrorOffsets(o.plan.Body.Connector.SourceAlias, all)
 		}),
-		OtherConfig: o.m.configMismatch(facts),
-		Resource:    o.resourceFindings(ctx, facts),
-		Active:      facts.Active,
-		Open:        facts.OpenOnTarget(),
-		Group:       facts.Group,
-		Flink:       o.flinkFindings(),
+		KeepsOffsets: !starts && service.KeepsOffsets(ctx, o.m.connect, valueOf(facts.Connector).Config),
+		OtherConfig:  o.m.configMismatch(facts),
+		Resource:     o.resourceFindings(ctx, facts),
+		Active:       facts.Active,
+		Open:         facts.OpenOnTarget(),
+		Group:        facts.Group,
+		Flink:        o.flinkFindings(),
 		Measured: mapFact(facts.Source, func(preflight.Cluster) (measuredByPartition, error) {
 			return facts.Measured(o.targetOf)
 		}),

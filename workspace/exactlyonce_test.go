@@ -94,3 +94,27 @@ func TestCutover_KeepsTheJobIfTheWorkersCannotRunATransaction(t *testing.T) {
 	f.must(f.Produce(t.Context(), 1))
 	f.must(f.CheckCopy(t.Context()))
 }
+
+func TestRollback_BeforeTheStartLeavesOffsetsThatTheWorkersCannotDelete(t *testing.T) {
+	f := startJob(t)
+	worker, err := connecttest.NewWorker(t.Context(), f.Source, connecttest.WithExactlyOnce())
+	f.must(err)
+	defer worker.Close()
+	f.Connect = worker.URL
+	setup := f.setup()
+	setup.WorkersOnSource = true
+	f.initialize(setup)
+	w := f.open()
+	applied, err := w.Cutover(t.Context(), workspace.CutoverOptions{Until: migration.StageApplied})
+	f.must(err)
+	_, err = w.Rollback(t.Context(), workspace.RollbackOptions{})
+	f.must(err)
+
+	f.must(f.JobManager.Restore(t.Context(), applied.Plan.Body.Savepoint.Location))
+	f.must(f.Produce(t.Context(), 5))
+	f.must(f.CheckCopy(t.Context()))
+	f.StartLoad()
+	f.cutover(w, workspace.CutoverOptions{})
+	f.StopLoad()
+	f.must(f.CheckCopy(t.Context()))
+}

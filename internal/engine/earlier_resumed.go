@@ -47,7 +47,7 @@ func (d *decider) rollbackWithEarlierWave(c Connector, h History) Action {
 		return next
 	}
 	stored, _ := d.seen.Stored.Get()
-	if writes := undoWrites(d.plan.Diff(stored.Offsets), h); h.Written && len(writes) > 0 {
+	if writes := d.undoWrites(d.plan.Diff(stored.Offsets), h); h.Written && len(writes) > 0 {
 		return d.write(writes)
 	}
 	return Done

@@ -61,6 +61,8 @@ type Observed struct {
 	// it stopped, or could not start it.
 	Resource []offsetmap.Finding
 	Stored   offsetmap.Fact[Stored] // its Connect offsets
+	// KeepsOffsets is true if the workers cannot delete an offset. Only a rollback depends on it.
+	KeepsOffsets bool
 	// Settled is true if Stored and the target end offsets were the same in two reads. The
 	// reads are further apart than the worker's flush timeout, with no task in between. End
 	// offsets that other writers may move (checkid.TargetEndsMoved) are ignored. It is also true if the

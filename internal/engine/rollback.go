@@ -72,7 +72,7 @@ func (d *decider) rollbackBeforeStart(c Connector, h History) Action {
 	if !c.IsIdle() {
 		return AwaitTasks
 	}
-	switch writes := undoWrites(diff, h); {
+	switch writes := d.undoWrites(diff, h); {
 	case len(writes) > 0:
 		return d.write(writes)
 	case h.Created:
@@ -82,8 +82,9 @@ func (d *decider) rollbackBeforeStart(c Connector, h History) Action {
 	}
 }
 
-// undoWrites lists the writes that restore the backup of the plan's partitions.
-func undoWrites(diff offsetmap.Diff, h History) []Change {
+// undoWrites lists the writes that restore the backup of the plan's partitions. It leaves an offset that the workers
+// cannot delete. The old job does not read that offset, and the next cutover replaces it.
+func (d *decider) undoWrites(diff offsetmap.Diff, h History) []Change {
 	var writes []Change
 	toRestore := []offsetmap.Standing{offsetmap.AsPlanned}
 	if h.Written {
@@ -92,7 +93,7 @@ func undoWrites(diff offsetmap.Diff, h History) []Change {
 		toRestore = append(toRestore, offsetmap.AsBackup)
 	}
 	for _, r := range diff.Only(toRestore...) {
-		if r.Planned != r.Backup {
+		if stays := r.Backup.IsNone() && d.seen.KeepsOffsets; r.Planned != r.Backup && !stays {
 			writes = append(writes, Change{r.TopicPartition, r.Backup.Restore()})
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -29,8 +30,23 @@ func (s *Snapshot) IsTransactional(ctx context.Context) bool {
 	return enabled
 }
 
+// KeepsOffsets reports whether the workers would fail to delete a connector's offset: see [connectrest.Config.HasOwnOffsetsTopic].
+func KeepsOffsets(ctx context.Context, workers preflight.Connect, config connectrest.Config) bool {
+	if !config.HasOwnOffsetsTopic() {
+		return false
+	}
+	enabled, err := preflight.ExactlyOnceWorkers(ctx, workers)
+	if err != nil {
+		return config[mm2config.KeyExactlyOnce] != ""
+	}
+	return enabled
+}
+
 // Fence fences the tasks of a STOPPED connector, unless the workers are known to have no exactly-once support.
 func Fence(ctx context.Context, workers preflight.Connect, connector string) error {
+	if wrapper, wraps := workers.(interface{ Unwrap() preflight.Connect }); wraps {
+		return Fence(ctx, wrapper.Unwrap(), connector)
+	}
 	enabled, err := preflight.ExactlyOnceWorkers(ctx, workers)
 	if err == nil && !enabled {
 		return nil

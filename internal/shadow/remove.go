@@ -49,7 +49,8 @@ func (s Site) removeConnector(ctx context.Context, l *ledger) error {
 	if err := service.DeleteTrials(ctx, s.Connect, name); err != nil {
 		return err
 	}
-	switch info, err := s.Connect.Connector(ctx, name); {
+	info, err := s.Connect.Connector(ctx, name)
+	switch {
 	case errors.Is(err, connectrest.ErrNotFound):
 		return nil
 	case err != nil:
@@ -62,6 +63,9 @@ func (s Site) removeConnector(ctx context.Context, l *ledger) error {
 	}
 	if _, err := s.Connect.AwaitStopped(ctx, name); err != nil {
 		return err
+	}
+	if service.KeepsOffsets(ctx, s.Connect, info.Config) { // no later connector has this name
+		return s.Connect.Delete(ctx, name)
 	}
 	// Offsets outlive their connector, and a task may commit some after its stop.
 	if _, err := s.Connect.AwaitStableOffsets(ctx, name, s.FlushTimeout, waitLimit+s.FlushTimeout); err != nil {

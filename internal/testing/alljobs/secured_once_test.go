@@ -227,6 +227,15 @@ func TestSecuredExactlyOnceOnWorkersOfTheSource(t *testing.T) {
 	s.says(output{stdout: s.read("connector.json")}, `"exactly.once.support": "required"`)
 	s.attest(file)
 	s.edit(file, "flushTimeout: 30s", "flushTimeout: 2s")
+
+	// These workers cannot delete the offsets of a rehearsal, or of a cutover that is rolled back before the start.
+	s.run(0, "-f", file, "rehearse")
+	applied := s.run(0, "-f", file, "cutover", "--no-start")
+	s.says(s.run(0, "-f", file, "rollback"), "never started")
+	j.Restore = regexp.MustCompile(`\S+/savepoint-[\w-]+`).FindString(applied.stdout)
+	s.flink.Submit(t, j.Copy)
+	s.checkCount(routesOf(j)...)
+
 	s.run(0, s.approval(file, "cutover")...)
 	s.checkCount(routesOf(j)...)
 	j.Restore = filepath.Join(t.TempDir(), "rollback")

@@ -209,7 +209,7 @@ func exactlyOnceOffsets(c *Connector) {
 	isTransactional := c.mayBeExactlyOnce() || c.hasExactlyOnceWorkers()
 	if isTransactional && c.Config[mm2config.KeyProducerBootstrap] != "" {
 		c.Warn(mm2config.KeyProducerBootstrap, "with exactly-once support, offsets are stored on the producer's cluster, where Connect cannot delete one. "+
-			"A repair from offset 0 is then impossible, and so is removing the offsets of a cutover that has not started. Workers that belong to the target have neither limit")
+			"A repair from offset 0 then needs a new target topic. Workers that belong to the target do not have this limit")
 	}
 }
 
