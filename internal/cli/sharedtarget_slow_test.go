@@ -321,6 +321,24 @@ func TestSharedTargets_DoNotCoverTheOldJob(t *testing.T) {
 	}
 }
 
+func TestSharedTargets_StatusFindsARestoredJobAtAnotherAddress(t *testing.T) {
+	t.Parallel()
+	h := newSalesHub(t)
+	east, _, path := h.addSharedMigration()
+	h.approve(path, "cutover")
+	h.run(path, 0, "rollback --flink-stopped stopped-with-savepoint --reason checked --by li --rewrite-savepoint "+filepath.Join(t.TempDir(), "back"))
+	h.run(path, 6, "status")
+	h.addJob(east)
+	// The local producer's open transaction hides the job's records for a moment.
+	h.must(ctxtime.Retry(t.Context(), 100*time.Millisecond, 30*time.Second, func() error {
+		if out, _, status := typeIn(t, "-f "+path+" status"); status != 0 {
+			return fmt.Errorf("the exit status is %d, want 0:\n%s", status, out)
+		}
+		return nil
+	}))
+	wantInOutput(t, h.run(path, 0, "status"), `may run elsewhere`)
+}
+
 // watchUntil repeats the comparison until it reports a second copier, or until it no longer does. That takes new records.
 func (h salesHub) watchUntil(path string, twice bool) {
 	h.t.Helper()

@@ -213,14 +213,19 @@ func readOutOfService(ctx context.Context, s *service.Snapshot, f *Facts) (err e
 	isMeasured, hasGrown, waits := false, false, false
 	isShared := slices.ContainsFunc(topics, s.WaivesWriters)
 	for _, t := range topics {
+		hasCopies := false
 		for partition, stopped := range t.Ends {
 			source, target := logs.Ends(t, partition)
 			isMeasured = true
-			if target > stopped.Target && !s.WaivesWriters(t) {
-				hasGrown = true
-			}
+			hasCopies = hasCopies || target > stopped.Target
 			waits = waits || source > stopped.Source
 		}
+		if hasCopies && !hasGrown && s.WaivesWriters(t) {
+			if hasCopies, err = s.HasCopies(ctx, t, t.Ends); err != nil {
+				return err
+			}
+		}
+		hasGrown = hasGrown || hasCopies
 	}
 	recordsShowNothing := !waits || isShared
 	switch isUnfinished := s.Record.Phase == statetopic.Rollback && s.Record.Origin != ""; {

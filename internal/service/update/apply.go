@@ -478,8 +478,9 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 		first[r.TopicPartition] = r.To
 	}
 	writes := map[offsetmap.TopicPartition]offsetmap.Write{}
+	keepsOffsets := service.KeepsOffsets(ctx, u.Connect, u.wanted)
 	for tp, offset := range first {
-		if offset == 0 && stored[tp].IsNone() && u.cannotDeleteOffsets(ctx) {
+		if offset == 0 && stored[tp].IsNone() && keepsOffsets {
 			continue
 		}
 		if writes[tp], err = service.Next(offset).Write(); err != nil {
@@ -515,11 +516,6 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 		return err
 	}
 	return u.needsRepair(reasons)
-}
-
-// cannotDeleteOffsets reports whether the workers would fail to delete an offset, which is how a partition returns to offset 0.
-func (u *updater) cannotDeleteOffsets(ctx context.Context) bool {
-	return u.wanted.HasOwnOffsetsTopic() && u.IsTransactional(ctx)
 }
 
 // continueEarlierCopy moves the start of a new copy to the offsets that Connect has kept under its name, so that it neither skips nor

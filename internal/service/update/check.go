@@ -416,9 +416,9 @@ func (u *updater) checkAdded(ctx context.Context) (found []offsetmap.Finding, _ 
 	found = u.checkUnlisted(ctx)
 	// A rewind to offset 0 removes the stored offset.
 	removesOffset := slices.ContainsFunc(u.Rewinds, func(r Rewind) bool { return r.To == 0 })
-	if removesOffset && u.cannotDeleteOffsets(ctx) {
+	if removesOffset && service.KeepsOffsets(ctx, u.Connect, u.wanted) {
 		found = append(found, unsafe("offsets", "a repair from offset 0 deletes an offset, which workers with exactly-once support can do only in their own offsets topic: "+
-			"end this copy, and make a new one from earliest under another connector name"))
+			"make a new copy from earliest into a new target topic, move the consumers there, and only then end this copy"))
 	}
 	beginsAtFirst := len(u.Added) > 0 || removesOffset
 	if beginsAtFirst && !readsFromStart(u.wanted) {
@@ -445,8 +445,7 @@ func (u *updater) checkAdded(ctx context.Context) (found []offsetmap.Finding, _ 
 	var stale []string
 	for _, t := range topics {
 		alreadyCopied := u.Exists && u.SelectionOf(u.Live).Copies(t.Name) // by hand, or by an interrupted update
-		startsLater := u.isNew && u.Start != service.Earliest
-		if alreadyCopied || startsLater {
+		if alreadyCopied || u.startsLater() {
 			continue
 		}
 		if slices.ContainsFunc(t.SourceTopic.Partitions, func(partition int32) bool { return service.ValueOf(targets[t.TargetOf(partition)].End) > 0 }) {
@@ -567,9 +566,15 @@ func (u *updater) checkWriters(ctx context.Context) (found []offsetmap.Finding, 
 	if found, err = u.checkSharedTargets(ctx, topics, stored, uncommitted); err != nil {
 		return nil, err
 	}
-	more, err := u.checkTargetEnds(ctx, slices.DeleteFunc(topics, u.isShared), stored, uncommitted)
+	if !u.startsLater() { // the shared topics have been searched for copies
+		topics = slices.DeleteFunc(topics, u.isShared)
+	}
+	more, err := u.checkTargetEnds(ctx, topics, stored, uncommitted)
 	return append(found, more...), err
 }
+
+// startsLater reports whether the update makes a new copy that leaves out the older records.
+func (u *updater) startsLater() bool { return u.isNew && u.Start != service.Earliest }
 
 // copiesNow reports whether the connector itself writes to a topic's target already.
 func (u *updater) copiesNow(t *service.Topic) bool {
@@ -606,6 +611,12 @@ func (u *updater) checkTargetEnds(ctx context.Context, topics []*service.Topic, 
 		// A waiver with a count accepts what has happened, and not a writer that continues.
 		switch past := max(sinceStop, uncommitted[t.Name]); {
 		case u.copiesNow(t):
+		case u.isShared(t):
+			some, err := u.checkOtherCopier(ctx, t, before)
+			if err != nil {
+				return nil, err
+			}
+			found = append(found, some...)
 		case growing > 0:
 			found = append(found, waivable(checkid.TargetOtherWriters, t.Target,
 				"topic %s on the target is growing, although the connector does not copy to it: stop the other producer, which may be the old job", t.Target))

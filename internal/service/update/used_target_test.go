@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/service"
@@ -66,6 +68,29 @@ func TestRun_FindsCopiesOfTheMiddleOfATopicBeforeANewCopy(t *testing.T) {
 	}
 }
 
+func TestRun_FindsAnotherCopierOfASharedTopicBeforeACopyFromLatest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &world{virtual.Start(t, 1, nil)}
+		w.Config["sync.topic.acls.enabled"] = "false"
+		w.Config["sync.topic.configs.enabled"] = "false"
+		w.Waivers = append(w.Waivers, offsetmap.SharedTarget(orders.Topic))
+		records := virtual.Numbered("order", 200)
+		w.Produce(w.Source, records, 0)
+		w.Produce(w.Target, records[:100], 0)
+		receiving := func(arriving []kgo.Record) *service.Connector {
+			c := w.process()
+			c.Start = service.Latest
+			c.Sleep = func(context.Context, time.Duration) error {
+				w.Produce(w.Target, arriving, 0)
+				return nil
+			}
+			return c
+		}
+		w.wantBlocks(receiving(virtual.Numbered("local", 50)), "")
+		w.wantBlocks(receiving(records[100:]), "target/other-writers orders:twice")
+	})
+}
+
 func TestRun_FindsWhatWasCopiedToASharedTopicDuringAStop(t *testing.T) {
 	for name, delay := range map[string]time.Duration{"exact copies": 0, "new timestamps": time.Second} {
 		t.Run(name, func(t *testing.T) {
@@ -76,8 +101,9 @@ func TestRun_FindsWhatWasCopiedToASharedTopicDuringAStop(t *testing.T) {
 				w.Write(w.Target, 0, 5)
 				w.wantBlocks(w.process(), "")
 				w.Produce(w.Target, records[150:350], delay)
-				w.wantBlocks(w.process(), "target/other-writers orders:twice")
-				for _, scope := range []string{"orders:twice", "orders"} {
+				w.Waive(checkid.TargetOtherWriters, "orders:twice") // it is about the records before the start
+				w.wantBlocks(w.process(), "target/other-writers orders:twice@5")
+				for _, scope := range []string{"orders:twice@5", "orders"} {
 					w.Waivers = w.Waivers[:1]
 					w.Waive(checkid.TargetOtherWriters, scope)
 					w.wantBlocks(w.process(), "")
