@@ -386,7 +386,7 @@ func withWaivers(p *Proof, plan *offsetmap.Plan) *Proof {
 	out := *p
 	out.Partitions = slices.Clone(p.Partitions)
 	for i, one := range out.Partitions {
-		out.Partitions[i].ForeignExpected = one.ForeignExpected || one.Added || waivesWriters(plan, one)
+		out.Partitions[i].ForeignExpected = one.ForeignExpected || one.Added || waivesWriters(plan, one.TopicPartition, one.TargetTopic)
 	}
 	return &out
 }

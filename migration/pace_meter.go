@@ -10,7 +10,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
-	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/service"
@@ -67,7 +66,7 @@ func (m *Migration) newPaceMeter(ctx context.Context, plan *offsetmap.Plan, proo
 		if proof != nil && !isCompared {
 			continue
 		}
-		if engine.MayMove(plan, row.TopicPartition.String()) && !meter.isTransactional {
+		if waivesWriters(plan, row.TopicPartition, row.TargetTopic) && !meter.isTransactional {
 			meter.shared.add(row, part, recorded.StartEnds[row.TopicPartition], taskOf[row.TopicPartition.String()])
 			continue
 		}

@@ -89,13 +89,22 @@ func (meter *sharedMeter) sample(ctx context.Context) (map[int]paceCounts, error
 	return tasks, err
 }
 
+// mostSharedRecords limits the search of a target partition to which other producers write much.
+const mostSharedRecords = 20 * lag.NewestRecords
+
 // advance moves to the first source record without a copy.
 func (p *sharedPartition) advance(ctx context.Context, source, target peek.Log) error {
-	next, found, err := lag.Search{Source: source, Target: target, From: p.next, Records: lag.NewestRecords}.AfterLastCopy(ctx)
+	isBusy := target.End-p.searched > lag.NewestRecords
+	search := lag.Search{Source: source, Target: target, From: p.next, Records: lag.NewestRecords}
+	next, found, err := search.AfterLastCopy(ctx)
+	if !found && isBusy && p.next < source.End {
+		search.Records = mostSharedRecords
+		next, found, err = search.AfterLastCopy(ctx)
+	}
 	if err != nil && !errors.Is(err, peek.ErrBound) {
 		return err
 	}
-	isComplete := err == nil && target.End-p.searched <= lag.NewestRecords
+	isComplete := err == nil && !isBusy
 	p.next = max(p.next, next)
 	waiting, err := source.First(ctx, p.next)
 	if err != nil {

@@ -49,6 +49,8 @@ func TestSharedMeter_CountsOnlyCopies(t *testing.T) {
 	write("to", "local", 0, 50)
 	want("in a stall", 6, 0)
 	write("to", "local", 0, lag.NewestRecords+1)
+	want("after many records of another producer", 6, 0)
+	write("to", "local", 0, mostSharedRecords)
 	want("after more records than are searched", 0, 1)
 	write("to", "order", 4, 10)
 	want("after the last copy", 0, 0)

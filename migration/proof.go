@@ -312,8 +312,8 @@ func (p PartitionProof) byLatestValues() bool {
 }
 
 // waivesWriters reports whether the plan allows other producers in a partition.
-func waivesWriters(plan *offsetmap.Plan, p PartitionProof) bool {
-	return sharing.Allows(plan.Body.Acceptances, p.TargetTopic) || engine.MayMove(plan, p.TopicPartition.String())
+func waivesWriters(plan *offsetmap.Plan, source offsetmap.TopicPartition, target string) bool {
+	return sharing.Allows(plan.Body.Acceptances, target) || engine.MayMove(plan, source.String())
 }
 
 // proofOf converts the result of a comparison. The proof has no plan.

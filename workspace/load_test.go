@@ -54,6 +54,28 @@ func TestMeasurePace_CountsNeitherMarkersNorAbortedRecords(t *testing.T) {
 	})
 }
 
+func TestMeasurePace_FindsTheLagBehindManyRecordsOfAnotherProducer(t *testing.T) {
+	f := startJob(t)
+	f.initialize(f.setup())
+	w := f.open()
+	f.must(w.Waive(offsetmap.Acceptance{Check: "target/other-writers", Scope: workspacetest.Topic, By: "li", Reason: "a nightly batch"}))
+	done := f.cutover(w, workspace.CutoverOptions{})
+	f.StopLoad()
+	f.must(f.CheckCopy(t.Context()))
+	f.Worker.Inject(connecttest.SilencePartition{Topic: workspacetest.Topic, Partition: 0})
+	var batch []*kgo.Record
+	for range 3000 {
+		batch = append(batch, kgo.StringRecord("local"))
+	}
+	f.must(f.client(f.Target).ProduceSync(t.Context(), batch...).FirstErr())
+	f.must(f.client(f.Source).ProduceSync(t.Context(), kgo.StringRecord("waiting")).FirstErr())
+	steps, err := f.open(migration.WithStartTimeout(100 * time.Millisecond)).Steps(t.Context())
+	f.must(err)
+	if pace, err := steps.MeasurePace(t.Context(), done.Plan, done.Proof); !errors.Is(err, migration.ErrNoProgress) || pace.Lag != 1 {
+		t.Errorf("got %v and %q, want a lag of one record", err, pace)
+	}
+}
+
 func measurePace(t *testing.T, f *fixture) {
 	t.Helper()
 	setup := f.setup()
