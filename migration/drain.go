@@ -111,6 +111,10 @@ func (m *Migration) planDrain(ctx context.Context, req planInput, report *prefli
 		earlier = earlier.OnlyInactive()
 	}
 	d := m.newDrain(topics, earlier)
+	if blockers := d.checkRetention(report.LatestStart); len(blockers) > 0 {
+		report.Findings = append(report.Findings, blockers...)
+		return nil
+	}
 	blockers, took := d.try(ctx, "as a trial of the drain")
 	if len(blockers) == 0 && isNewDraft { // the second trial begins just after a commit, so it spans a whole commit interval
 		first := took
@@ -236,6 +240,7 @@ func (m *Migration) newDrain(topics []string, earlier readers.Census) *drain {
 const (
 	everyGroup   = "*"
 	hiddenGroups = "hidden-groups"
+	longLimit    = "limit"
 	groupPrefix  = "group/"
 )
 
@@ -260,6 +265,17 @@ func (d *drain) waiverOf(scope string) *offsetmap.Acceptance {
 }
 
 func (d *drain) skipsAll() bool { return d.waiverOf(everyGroup) != nil }
+
+// checkRetention blocks a limit within which the source could delete records that are not copied yet.
+func (d *drain) checkRetention(latestStart offsetmap.Fact[preflight.Deadline]) []offsetmap.Finding {
+	deadline, ends := latestStart.Get()
+	left := deadline.At.Sub(d.m.now())
+	if !ends || left <= 0 || left > d.limit { // other checks report records that have expired
+		return nil
+	}
+	return d.applyWaivers(drainFinding(longLimit, "the drain can pause copying for %s, but in %s %s",
+		d.limit, left.Round(time.Second), deadline.Why))
+}
 
 // try waits for the records that the running job has written so far.
 func (d *drain) try(ctx context.Context, purpose string) (blockers []offsetmap.Finding, took time.Duration) {
@@ -288,7 +304,7 @@ func (d *drain) await(ctx context.Context, ends map[offsetmap.TopicPartition]int
 	}
 	var found []offsetmap.Finding
 	for _, lag := range lags {
-		found = append(found, drainFinding(groupPrefix+lag.Group, "group %s has not committed %s of topic %s within the limit of %s",
+		found = append(found, drainFinding(groupPrefix+lag.Group, "group %s is still %s behind in topic %s after the limit of %s",
 			escape.Name(lag.Group), english.Count(lag.Offsets, "offset"), lag.Topic, d.limit))
 	}
 	return d.applyWaivers(found...)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -50,7 +51,7 @@ func TestCutover_DrainsWithOneApprovalInAdvance(t *testing.T) {
 	}
 	j.send(0, 3, withKey)
 	_, err := j.process().cutover(draft.Digest)
-	j.wantError(err, nil, "the job keeps running", "group billing has not committed 3 offsets")
+	j.wantError(err, nil, "the job keeps running", "group billing is still 3 offsets behind")
 	j.wantUntouched(0)
 
 	j.consume()
@@ -60,13 +61,13 @@ func TestCutover_DrainsWithOneApprovalInAdvance(t *testing.T) {
 		reach(migration.StageProven, draft.Digest).Plan
 
 	_, err = j.process().Rollback(t.Context(), plan, migration.RollbackOptions{})
-	j.wantError(err, nil, "do not start Flink yet", "group billing has not committed 1 offset")
+	j.wantError(err, nil, "do not start Flink yet", "group billing is still 1 offset behind")
 	j.wantHaltInStatus(plan)
 	_, err = j.process().Failback(t.Context(), plan, nil, migration.Failback{
 		Form: journal.FormOldSavepoint, FlinkStopped: offsetmap.Attest(offsetmap.StoppedWithSavepoint, "li", "seen"),
 		Acceptances: []offsetmap.Acceptance{{Check: "rollback/partition-kept", Scope: j.entries(journal.OpPlan, journal.PhaseDone)[0].Savepoint, By: "li", Reason: "unread"}},
 	})
-	j.wantError(err, nil, "group billing has not committed 1 offset")
+	j.wantError(err, nil, "group billing is still 1 offset behind")
 	j.consume()
 	_, err = j.process().Rollback(t.Context(), plan, migration.RollbackOptions{})
 	j.must(err)
@@ -81,7 +82,7 @@ func TestCutover_HaltsAtTheLimitOfTheDrain(t *testing.T) {
 	_, _ = j.process().on("before journal stop-job begin #1", func() { j.send(0, 30, nil) }).killedAt("after journal drain begin #1").cutover(draft)
 	j.target.produce(t, 1, 5) // the other producer does not prolong the drain
 	halted, err := j.process().cutover(draft)
-	const lag = "boundary/drain group/billing: group billing has not committed 30 offsets"
+	const lag = "boundary/drain group/billing: group billing is still 30 offsets behind"
 	j.wantError(err, nil, "nothing is being copied", lag)
 	_, err = j.process().Start(t.Context(), halted.Plan, migration.Approval{Digest: halted.Plan.Digest, By: "li"})
 	j.wantError(err, nil, lag)
@@ -94,11 +95,21 @@ func TestCutover_HaltsAtTheLimitOfTheDrain(t *testing.T) {
 	}
 }
 
+func TestCutover_RefusesADrainThatOutlastsTheRetention(t *testing.T) {
+	t.Parallel()
+	j := newHashingJob(t)
+	_, err := j.source.admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: "retention.ms", Value: new("7200000")}}, "orders")
+	j.must(err)
+	_, err = j.process(migration.WithDrain(3 * time.Hour)).cutover("")
+	j.wantError(err, nil, "the drain can pause copying for 3h0m0s")
+	j.wantUntouched(0)
+}
+
 func (j *runningJob) wantHaltInStatus(plan *offsetmap.Plan) {
 	j.Helper()
 	status, err := j.process().Status(j.Context(), plan)
 	j.must(err)
-	if j.connectorState() != connectrest.StateStopped || !strings.Contains(status.Next.Why, "group billing has not committed") {
+	if j.connectorState() != connectrest.StateStopped || !strings.Contains(status.Next.Why, "group billing is still") {
 		j.Errorf("the connector is %s, and the status is %+v; want STOPPED, and the group's name", j.connectorState(), status)
 	}
 }

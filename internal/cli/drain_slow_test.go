@@ -33,7 +33,7 @@ func TestCutover_OfADirectoryWaitsAgainAfterADrainHasHalted(t *testing.T) {
 	wantInOutput(t, draft, "until group billing has committed the last records of users")
 	approve := "cutover --by li --approve " + submatches(`draft (sha256:\w+)`, draft)[0]
 	halt := j.run(3, "", approve)
-	wantInOutput(t, halt, "group billing has not committed", `- \{check: boundary/drain, scope: "group/billing"`,
+	wantInOutput(t, halt, "group billing is still", `- \{check: boundary/drain, scope: "group/billing"`,
 		"^users: waiting up to 3s for group billing to commit the last", "--group billing`", "^hint: .*"+approve+", to wait again")
 	wantInOutput(t, j.run(3, "", "status"), "^hint: .*The drain has halted: group billing")
 	recovered.Store(true)
@@ -62,7 +62,7 @@ func TestDrain_OfASharedFileSkipsAnAbandonedGroupAndTakesAWaiverFromGo(t *testin
 	w, err := workspace.Open(filepath.Join(j.Set.Dir, "users", "migration.yaml"), workspace.Options{})
 	j.must(err)
 	defer w.Close()
-	if _, err := w.DryRun(t.Context()); err == nil || !strings.Contains(err.Error(), "group audit has not committed") {
+	if _, err := w.DryRun(t.Context()); err == nil || !strings.Contains(err.Error(), "group audit is still") {
 		t.Fatalf("got %v, want a refusal that names the group", err)
 	}
 	j.must(w.Waive(offsetmap.Acceptance{Check: "boundary/drain", Scope: "group/audit", By: "li", Reason: "it is down"}))
@@ -89,7 +89,7 @@ func TestRollback_DrainsATopicThatThePatternSelectedLater(t *testing.T) {
 	var committed kadm.Offsets
 	committed.AddOffset("users-eu", 0, 0, -1)
 	j.must(kadm.NewClient(j.connect(j.Target)).CommitAllOffsets(t.Context(), "billing", committed))
-	wantInOutput(t, j.run(3, "users", "rollback"), `group billing has not committed \d+ offsets of topic users-eu`)
+	wantInOutput(t, j.run(3, "users", "rollback"), `group billing is still \d+ offsets behind in topic users-eu`)
 }
 
 func TestDrain_LeavesOutACompactedTopicThatWasReplaced(t *testing.T) {

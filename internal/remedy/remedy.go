@@ -100,6 +100,8 @@ func worded(findings []offsetmap.Finding, reader hint.Reader) []string {
 			continue
 		case f.Check == checkid.BoundaryDrain && f.Scope == "hidden-groups":
 			entry.Remedy = hiddenGroupsRemedy
+		case f.Check == checkid.BoundaryDrain && f.Scope == "limit":
+			entry.Remedy = "Lower {set:drain}, or raise the retention of the source topic."
 		case f.Check == checkid.FlinkNotReplaced:
 			entry.Remedy = cmp.Or(sinkRemedies[f.Scope], sourceRemedy)
 		case f.Check == checkid.WorkerVersion && f.Severity == offsetmap.Block:

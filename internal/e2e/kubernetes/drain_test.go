@@ -16,7 +16,7 @@ func TestApply_ADrainHaltsAndContinuesByItsHints(t *testing.T) {
 	r.follow(r.run("orders draft", 0, "until group billing has committed"))
 	r.run("orders approve", fails+3)
 	const waiver = `\{check: boundary/drain, scope: "group/billing"`
-	r.follow(r.awaitStatus("orders.approve", "group billing has not committed", waiver, "approveAttempt: 2.*to wait again"))
+	r.follow(r.awaitStatus("orders.approve", "group billing is still", waiver, "approveAttempt: 2.*to wait again"))
 	const accept = "accept: [{check: boundary/drain, scope: group/billing, by: li, reason: it is down}]"
 	r.set("orders", accept)
 	r.run("orders approve", 0, "A waiver by li skips group billing", "done and proven")
