@@ -26,9 +26,6 @@ const consumerLag = 20 * time.Second
 //
 //nolint:tparallel // the servers of other tests would lengthen the pause beyond consumerLag
 func TestKeyOrder(t *testing.T) {
-	if !*everyVersion {
-		t.Skip("it needs -onecommand.all")
-	}
 	s := newStage(t)
 	session := flinklab.StartSession(t, flink1)
 	for topic, setting := range map[string]string{

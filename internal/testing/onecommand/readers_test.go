@@ -17,9 +17,6 @@ import (
 
 // TestDrainWithACLs reads the groups on the oldest and the newest brokers.
 func TestDrainWithACLs(t *testing.T) {
-	if !*everyVersion {
-		t.Skip("it needs -onecommand.all")
-	}
 	l := lab.Start(t, lab.Options{SourceVersion: "2.4.1", BrokersOnly: true, Users: map[string]string{"li": "secret"}})
 	for name, broker := range map[string]*lab.Broker{"2.4": l.Source, "newest": l.Target} {
 		t.Run(name, func(t *testing.T) {
