@@ -36,7 +36,10 @@ port CONNECT_REST_PORT
 
 export CONNECT_EXACTLY_ONCE=${CONNECT_EXACTLY_ONCE:-disabled}
 case $CONNECT_EXACTLY_ONCE in
-disabled | preparing | enabled) ;;
+disabled | preparing) ;;
+enabled)
+  # A record stays on the heap until its commit. G1 would shrink the young generation to meet its pause goal, and then copy every record.
+  export KAFKA_HEAP_OPTS="-XX:+UnlockExperimentalVMOptions -XX:G1NewSizePercent=60 ${KAFKA_HEAP_OPTS:-}" ;;
 *) problem "CONNECT_EXACTLY_ONCE must be disabled, preparing or enabled" ;;
 esac
 

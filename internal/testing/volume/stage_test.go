@@ -94,6 +94,7 @@ func newStage(t testing.TB, guarantee offsetmap.SinkGuarantee) *stage {
 
 func (s *stage) startFirstWorker(t testing.TB) {
 	t.Helper()
+	s.setWorkerHeap(t, 2048)
 	s.worker = s.startWorker(t)
 	var err error
 	s.connect, err = connectrest.New(s.worker.RESTURL)
@@ -118,6 +119,16 @@ var deleteAtOnce = lab.Properties{"log.segment.delete.delay.ms": "200", "log.ini
 func setHeap(t testing.TB, mebibytes int) {
 	const ofImage = "-XX:+ExitOnOutOfMemoryError -XX:+UnlockDiagnosticVMOptions -XX:GCLockerRetryAllocationCount=100" // see docker/mm2
 	t.Setenv("_JAVA_OPTIONS", fmt.Sprintf("-Xms%dm -Xmx%[1]dm -XX:-UseSerialGC -XX:+UseG1GC -XX:TieredStopAtLevel=4 ", mebibytes)+ofImage)
+}
+
+// setWorkerHeap is setHeap for workers. Those with exactly-once support also get the collector's options that they have in docker/mm2.
+func (s *stage) setWorkerHeap(t testing.TB, mebibytes int) {
+	const ofKafka = " -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35"
+	const ofImage = " -XX:+UnlockExperimentalVMOptions -XX:G1NewSizePercent=60"
+	setHeap(t, mebibytes)
+	if s.isExactlyOnce() {
+		t.Setenv("_JAVA_OPTIONS", os.Getenv("_JAVA_OPTIONS")+ofKafka+ofImage)
+	}
 }
 
 // restartWorker starts the worker again. It returns when the records of its earlier run no longer look recent.
