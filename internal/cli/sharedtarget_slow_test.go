@@ -328,14 +328,9 @@ func TestSharedTargets_StatusFindsARestoredJobAtAnotherAddress(t *testing.T) {
 	h.approve(path, "cutover")
 	h.run(path, 0, "rollback --flink-stopped stopped-with-savepoint --reason checked --by li --rewrite-savepoint "+filepath.Join(t.TempDir(), "back"))
 	h.run(path, 6, "status")
+	slow := &salesProducer{name: "slow", client: h.client(h.Target, kgo.TransactionalID("slow"))}
+	h.must(errors.Join(slow.client.BeginTransaction(), slow.write(t.Context(), 1))) // it must not hide the job's records
 	h.addJob(east)
-	// The local producer's open transaction hides the job's records for a moment.
-	h.must(ctxtime.Retry(t.Context(), 100*time.Millisecond, 30*time.Second, func() error {
-		if out, _, status := typeIn(t, "-f "+path+" status"); status != 0 {
-			return fmt.Errorf("the exit status is %d, want 0:\n%s", status, out)
-		}
-		return nil
-	}))
 	wantInOutput(t, h.run(path, 0, "status"), `may run elsewhere`)
 }
 

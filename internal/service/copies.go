@@ -8,6 +8,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/peek"
 	"github.com/flinkmm2/flinkmm2/internal/sample"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // This file searches a target topic for copies that the connector has not made. In a shared topic, end offsets cannot show them.
@@ -22,21 +23,25 @@ const (
 )
 
 // HasCopies reports whether a sample shows copies after the given positions, which are by partition.
-func (s *Snapshot) HasCopies(ctx context.Context, t *Topic, from map[int32]statetopic.Position) (bool, error) {
-	originals, targets, err := s.Sample(ctx, t, from)
+// Only read_uncommitted shows an exactly-once job before its checkpoint, but it also shows the connector's aborted records.
+func (s *Snapshot) HasCopies(ctx context.Context, t *Topic, from map[int32]statetopic.Position, ofTarget offsetmap.Isolation) (bool, error) {
+	originals, targets, err := s.Sample(ctx, t, from, ofTarget)
 	hasExactCopy := slices.ContainsFunc(originals, sample.NewIndex(targets, sample.Timestamp|sample.Key).Has)
 	loose, consecutive := sample.LooseCopies(originals, targets)
 	return hasExactCopy || 2*len(consecutive) > len(loose), err
 }
 
 // Sample samples a topic and its target after the given positions, which may be nil.
-func (s *Snapshot) Sample(ctx context.Context, t *Topic, from map[int32]statetopic.Position) (originals, targets []*sample.Record, err error) {
+func (s *Snapshot) Sample(
+	ctx context.Context, t *Topic, from map[int32]statetopic.Position, ofTarget offsetmap.Isolation,
+) (originals, targets []*sample.Record, err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("search topic %s on the target for copies: %w", t.Target, err)
 		}
 	}()
 	clusters := sample.Using(s.Source.Client, s.Target.Client)
+	clusters.Target.Uncommitted = ofTarget == offsetmap.ReadUncommitted
 	source, err := clusters.Source.Open(ctx, t.Name)
 	if err != nil {
 		return nil, nil, err
@@ -49,6 +54,7 @@ func (s *Snapshot) Sample(ctx context.Context, t *Topic, from map[int32]statetop
 		source.Logs[i].Start = max(log.Start, from[log.Partition].Source)
 	}
 	for i, log := range target.Logs {
+		target.Logs[i] = target.Visible(log.Partition)
 		target.Logs[i].Start = max(log.Start, from[log.Partition].Target)
 	}
 	return sampleBothWays(ctx, source, target)

@@ -23,6 +23,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/service/lag"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
@@ -221,7 +222,7 @@ func readOutOfService(ctx context.Context, s *service.Snapshot, f *Facts) (err e
 			waits = waits || source > stopped.Source
 		}
 		if hasCopies && !hasGrown && s.WaivesWriters(t) {
-			if hasCopies, err = s.HasCopies(ctx, t, t.Ends); err != nil {
+			if hasCopies, err = s.HasCopies(ctx, t, t.Ends, offsetmap.ReadUncommitted); err != nil {
 				return err
 			}
 		}

@@ -18,7 +18,7 @@ import (
 // checkUsedTarget blocks the copy if the target's records come from the same source topic. Other records need the
 // statement that the topic is shared.
 func (u *updater) checkUsedTarget(ctx context.Context, t *service.Topic) (found []offsetmap.Finding, _ error) {
-	originals, targets, err := u.Sample(ctx, t, nil)
+	originals, targets, err := u.Sample(ctx, t, nil, offsetmap.ReadCommitted)
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +69,7 @@ func (u *updater) checkSharedTargets(ctx context.Context, topics []*service.Topi
 			stopped[partition] = statetopic.Position{Source: next, Target: t.Ends[partition].Target}
 			sum += next
 		}
-		hasCopies, err := u.HasCopies(ctx, t, stopped)
+		hasCopies, err := u.HasCopies(ctx, t, stopped, offsetmap.ReadCommitted)
 		if err != nil {
 			return nil, err
 		}
@@ -88,7 +88,7 @@ func (u *updater) checkOtherCopier(ctx context.Context, t *service.Topic, ends m
 	for _, partition := range t.TargetTopic.Partitions {
 		from[partition] = statetopic.Position{Target: ends[t.TargetOf(partition)]}
 	}
-	if hasCopies, err := u.HasCopies(ctx, t, from); !hasCopies {
+	if hasCopies, err := u.HasCopies(ctx, t, from, offsetmap.ReadUncommitted); !hasCopies {
 		return nil, err
 	}
 	return []offsetmap.Finding{waivable(checkid.TargetOtherWriters, t.Target+sharing.Twice,
