@@ -115,6 +115,7 @@ func (m *Migration) planDrain(ctx context.Context, req planInput, report *prefli
 		report.Findings = append(report.Findings, blockers...)
 		return nil
 	}
+	report.Findings = append(report.Findings, d.waived...)
 	blockers, took := d.try(ctx, "as a trial of the drain")
 	if len(blockers) == 0 && isNewDraft { // the second trial begins just after a commit, so it spans a whole commit interval
 		first := took
@@ -270,11 +271,11 @@ func (d *drain) skipsAll() bool { return d.waiverOf(everyGroup) != nil }
 func (d *drain) checkRetention(latestStart offsetmap.Fact[preflight.Deadline]) []offsetmap.Finding {
 	deadline, ends := latestStart.Get()
 	left := deadline.At.Sub(d.m.now())
-	if !ends || left <= 0 || left > d.limit { // other checks report records that have expired
+	if !ends || left > d.limit {
 		return nil
 	}
-	return d.applyWaivers(drainFinding(longLimit, "the drain can pause copying for %s, but in %s %s",
-		d.limit, left.Round(time.Second), deadline.Why))
+	return d.applyWaivers(drainFinding(longLimit, "the drain can pause copying for %s, but the source may delete uncopied records of %s in %s",
+		d.limit, cmp.Or(deadline.Scope, "a topic"), max(left, 0).Round(time.Second)))
 }
 
 // try waits for the records that the running job has written so far.

@@ -100,9 +100,16 @@ func TestCutover_RefusesADrainThatOutlastsTheRetention(t *testing.T) {
 	j := newHashingJob(t)
 	_, err := j.source.admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: "retention.ms", Value: new("7200000")}}, "orders")
 	j.must(err)
+	j.request.Acceptances = []offsetmap.Acceptance{{Check: "source/rollback-until", Scope: "orders", By: "li", Reason: "two hours are enough"}}
 	_, err = j.process(migration.WithDrain(3 * time.Hour)).cutover("")
-	j.wantError(err, nil, "the drain can pause copying for 3h0m0s")
+	j.wantError(err, nil, "the drain can pause copying for 3h0m0s, but the source may delete uncopied records of orders")
 	j.wantUntouched(0)
+
+	j.options = append(j.options, migration.WithDrain(3*time.Hour, offsetmap.Acceptance{Check: "boundary/drain", Scope: "limit", By: "li", Reason: "it is watched"}))
+	done := j.process().reach(migration.StageStarted, j.draft(), until(migration.StageStarted))
+	if got := fmt.Sprint(done.Draft.Body.Findings); !strings.Contains(got, "the drain can pause copying") {
+		t.Errorf("the draft has %s, want the waived finding", got)
+	}
 }
 
 func (j *runningJob) wantHaltInStatus(plan *offsetmap.Plan) {
