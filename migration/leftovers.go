@@ -16,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -161,6 +162,10 @@ func (m *Migration) assumeCleared(ctx context.Context, req planInput, probe *pre
 	left, err := m.findLeftovers(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if len(left.offsets) > 0 && service.KeepsOffsets(ctx, m.connect, left.config) {
+		err := hint.Blockedf("the rollback has left offsets of %s in connector %s, and these exactly-once workers cannot delete an offset", english.Join(left.cleared), m.connector)
+		return nil, hint.Fix(err, "make a new migration of the job, and give its connector another name with {set:Setup.Connector}")
 	}
 	if left.needClearing() {
 		probe.Connect = clearedConnect{m.connectAfter(req.prior), m.connector, left}

@@ -66,7 +66,7 @@ type RolledBack struct {
 //
 // If the connector was never resumed, Rollback restores the offsets that Connect had at
 // planning, and reads them back. It deletes the connector if this migration created it.
-// Flink can then be restored from its savepoint.
+// Flink can then be restored from its savepoint. An offset that the workers cannot delete stays.
 //
 // If the connector was resumed, Rollback stops it but does not delete it. It waits until
 // no tasks remain and the offsets have been stable for longer than the flush timeout. It

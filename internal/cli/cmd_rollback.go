@@ -33,7 +33,7 @@ func (a *app) rollbackCommand() *cobra.Command {
 
 Before the start, it restores the offsets that Connect had at planning and reads them
 back. It deletes the connector if create made it, unless Strimzi owns it. Flink then
-resumes from its savepoint.
+resumes from its savepoint. An offset that the workers cannot delete stays.
 
 After the start, it first compares the records that are not verified yet, while the
 connector still runs, and refuses if the target lacks any. In an emergency, the waiver

@@ -154,7 +154,7 @@ func (j *judge) stageAfterRollback() Status {
 	case h.Stopped:
 		return status(RolledBack, "", "the connector ran and is now STOPPED; the journal does not show that the rollback offsets were handed over")
 	default:
-		return status(RolledBack, "", "Connect's offsets are as they were before the plan")
+		return status(RolledBack, "", "the plan was rolled back before its start")
 	}
 }
 
