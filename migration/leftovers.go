@@ -163,20 +163,29 @@ func (m *Migration) assumeCleared(ctx context.Context, req planInput, probe *pre
 	if err != nil {
 		return nil, err
 	}
-	if len(left.offsets) > 0 && service.KeepsOffsets(ctx, m.connect, left.config) {
-		err := hint.Blockedf("the rollback has left offsets of %s in connector %s, and these exactly-once workers cannot delete an offset", english.Join(left.cleared), m.connector)
-		return nil, hint.Fix(err, "make a new migration of the job, and give its connector another name with {set:Setup.Connector}")
+	read := distinct(probe.Positions, func(p offsetmap.Position) string { return p.Topic })
+	unread := collect.Without(left.selected, func(topic string) bool { return slices.Contains(read, topic) })
+	if err := m.checkClearable(ctx, left.config, slices.Concat(left.cleared, unread)); err != nil {
+		return nil, err
 	}
 	if left.needClearing() {
 		probe.Connect = clearedConnect{m.connectAfter(req.prior), m.connector, left}
 	}
-	return left.findings(), m.checkNotSelected(left, probe.Positions)
+	return left.findings(), m.checkNotSelected(unread)
 }
 
-// checkNotSelected refuses an added topic that the migration still selects, unless the job now reads it.
-func (m *Migration) checkNotSelected(left leftovers, job []offsetmap.Position) error {
-	read := distinct(job, func(p offsetmap.Position) string { return p.Topic })
-	unread := collect.Without(left.selected, func(topic string) bool { return slices.Contains(read, topic) })
+// checkClearable refuses the topics if the workers could not clear their offsets.
+func (m *Migration) checkClearable(ctx context.Context, config connectrest.Config, topics []string) error {
+	if len(topics) == 0 || !service.KeepsOffsets(ctx, m.connect, config) {
+		return nil
+	}
+	err := hint.Blockedf("the rollback has left offsets of %s in connector %s, and these exactly-once workers cannot delete an offset", english.Join(topics), m.connector)
+	return hint.Fix(err, "remove this migration from your files, and leave its connector STOPPED; "+
+		"then [[call workspace.Init||run init||add an entry]] for the job again, with another connector name in {set:Setup.Connector}")
+}
+
+// checkNotSelected refuses the added topics that the migration still selects, and that the job does not read.
+func (m *Migration) checkNotSelected(unread []string) error {
 	if len(unread) == 0 {
 		return nil
 	}
@@ -247,6 +256,9 @@ func (m *Migration) clearLeftovers(ctx context.Context) error {
 	entries := len(m.readJournal(ctx).Entries)
 	left, err := m.findLeftovers(ctx)
 	if err != nil || !left.needClearing() {
+		return err
+	}
+	if err := m.checkClearable(ctx, left.config, left.cleared); err != nil {
 		return err
 	}
 	intent := journal.Entry{Act: history.OpClearLeftovers, Topics: left.cleared, Config: left.config.Redacted()}

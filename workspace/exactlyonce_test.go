@@ -95,15 +95,22 @@ func TestCutover_KeepsTheJobIfTheWorkersCannotRunATransaction(t *testing.T) {
 	f.must(f.CheckCopy(t.Context()))
 }
 
-func TestRollback_BeforeTheStartLeavesOffsetsThatTheWorkersCannotDelete(t *testing.T) {
+// onWorkersOfTheSource describes a job for exactly-once workers that cannot delete an offset.
+func onWorkersOfTheSource(t *testing.T) (*fixture, workspace.Setup) {
+	t.Helper()
 	f := startJob(t)
 	worker, err := connecttest.NewWorker(t.Context(), f.Source, connecttest.WithExactlyOnce())
 	f.must(err)
-	defer worker.Close()
+	t.Cleanup(worker.Close)
 	f.Connect = worker.URL
 	setup := f.setup()
 	setup.WorkersOnSource = true
 	f.initialize(setup)
+	return f, setup
+}
+
+func TestRollback_BeforeTheStartLeavesOffsetsThatTheWorkersCannotDelete(t *testing.T) {
+	f, _ := onWorkersOfTheSource(t)
 	w := f.open()
 	applied, err := w.Cutover(t.Context(), workspace.CutoverOptions{Until: migration.StageApplied})
 	f.must(err)

@@ -12,6 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/flinkmm2/flinkmm2/advice"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
@@ -83,4 +86,35 @@ func TestCutover_ClearsOnlyWhatItsRollbackHasLeftOfAnAddedTopic(t *testing.T) {
 	for _, topic := range []string{"orders", "payments", "refunds"} {
 		s.CheckCopy(topic, s.Target, topic)
 	}
+}
+
+func TestCutover_NeedsAnotherConnectorIfItsLeftoversCannotBeCleared(t *testing.T) {
+	f, setup := onWorkersOfTheSource(t)
+	f.cutover(f.open(), workspace.CutoverOptions{})
+	for _, brokers := range [][]string{f.Source, f.Target} {
+		_, err := kadm.NewClient(f.client(brokers)).CreateTopic(t.Context(), 1, 1, nil, "audit")
+		f.must(err)
+	}
+	f.must(f.client(f.Source).ProduceSync(t.Context(), &kgo.Record{Topic: "audit", Value: []byte("a login")}).FirstErr())
+	f.editConfig(func(config map[string]string) { config["topics"] += ",audit" })
+	w := f.open()
+	update, err := w.DryRunUpdate(t.Context())
+	f.must(err)
+	_, err = w.Update(t.Context(), migration.Approval{Digest: update.Digest, By: "li"})
+	f.must(err)
+	f.rollBack(w)
+	if _, err := w.DryRun(t.Context()); !strings.Contains(advice.Of(err).Fix, "another connector name") {
+		t.Fatalf("got %v, want the advice to use another connector name", err)
+	}
+
+	f.path = filepath.Join(t.TempDir(), "migration.yaml")
+	setup.Connector = "second"
+	setup.Job = f.JobManager.JobID()
+	f.must(f.Produce(t.Context(), 20))
+	f.must(f.CheckCopy(t.Context()))
+	f.StartLoad()
+	f.initialize(setup)
+	f.cutover(f.open(), workspace.CutoverOptions{})
+	f.StopLoad()
+	f.must(f.CheckCopy(t.Context()))
 }

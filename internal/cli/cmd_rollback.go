@@ -204,7 +204,7 @@ use only one method: restored state overrides starting offsets and group offsets
 func (a *app) notStartedText(w io.Writer, plan *offsetmap.Plan, back *migration.RolledBack, resume string) {
 	fmt.Fprintf(w, "the connector was never started; %d stored offsets were restored\n", len(back.Restored))
 	if back.Deleted {
-		fmt.Fprintf(w, "connector %s was deleted, because the create command had made it\n", plan.Body.Connector.Name)
+		fmt.Fprintf(w, "connector %s was deleted, because this migration had created it\n", plan.Body.Connector.Name)
 	}
 	fmt.Fprintf(w, "%s\n\n%s\n", untouchedText(len(back.Untouched), len(plan.Body.Rows)), resume)
 	a.haltedText(w, back.Halted, plan)

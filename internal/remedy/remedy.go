@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
+	"github.com/flinkmm2/flinkmm2/internal/sharing"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -102,6 +103,8 @@ func worded(findings []offsetmap.Finding, reader hint.Reader) []string {
 			entry.Remedy = hiddenGroupsRemedy
 		case f.Check == checkid.BoundaryDrain && f.Scope == "limit":
 			entry.Remedy = "Lower {set:drain}, or raise the retention of the source topic."
+		case f.Check == checkid.TargetOtherWriters && strings.Contains(f.Scope, sharing.Twice):
+			entry.Remedy = secondCopierRemedy
 		case f.Check == checkid.FlinkNotReplaced:
 			entry.Remedy = cmp.Or(sinkRemedies[f.Scope], sourceRemedy)
 		case f.Check == checkid.WorkerVersion && f.Severity == offsetmap.Block:
@@ -144,6 +147,9 @@ func versionRemedy(f offsetmap.Finding) string {
 }
 
 const hiddenGroupsRemedy = `Allow this user to describe the group "*" on the target, as {run:acls} shows. With a waiver, only the visible groups are awaited.`
+
+const secondCopierRemedy = "Find the other job or replicator that copies this topic. Once it has stopped, and the source has a new record, check again. " +
+	"A waiver accepts the duplicates. Before a cutover, they must be 15 minutes old for that."
 
 const producerSizeRemedy = `Set "<SCOPE>" in the connector's config to the size that the finding asks for. If you know that the largest record fits, waive the scope.`
 

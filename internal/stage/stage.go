@@ -352,7 +352,7 @@ func (j *judge) next(s Status) Step {
 			return step("widen", "this wave of topics was returned to Flink, and the earlier waves are stopped: "+
 				"use the previous wave's config, then the continue command")
 		}
-		return step("", "the offsets were returned to Flink, so start the job if it is not running; another cutover needs a new draft or plan")
+		return step("", "the offsets were returned to Flink, so start the job if nothing copies its topics; another cutover needs a new draft or plan")
 	case Superseded:
 		return step(replan, "the plan can no longer be applied or started")
 	case Drifted:

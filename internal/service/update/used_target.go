@@ -92,6 +92,7 @@ func (u *updater) checkOtherCopier(ctx context.Context, t *service.Topic, ends m
 		return nil, err
 	}
 	return []offsetmap.Finding{waivable(checkid.TargetOtherWriters, t.Target+sharing.Twice,
-		"topic %s on the target is already receiving the records of %s, and the connector would duplicate them: stop their producer, or replace it with a cutover",
+		"topic %s on the target is already receiving the records of %s, and the connector would duplicate them: replace their producer with a cutover. "+
+			"If you stop it instead, a start at latest skips the records since that stop",
 		t.Target, t.Name)}, nil
 }
