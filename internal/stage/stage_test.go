@@ -73,7 +73,7 @@ func TestOf_Stage(t *testing.T) {
 		{"resumed, deleted by another client", []func(*engine.Observed){resumed, func(w *engine.Observed) { w.Connector = offsetmap.Absent[engine.Connector]() }}, NoConnector, "", "no connector mm2"},
 
 		{"rolled back", []func(*engine.Observed){resumed, back}, RolledBack, "", "the connector ran"},
-		{"rolled back before the start", []func(*engine.Observed){back, did(func(h *engine.History) { h.Stopped = false })}, RolledBack, "", "as they were"},
+		{"rolled back before the start", []func(*engine.Observed){back, did(func(h *engine.History) { h.Stopped = false })}, RolledBack, "", "before its start"},
 		{"rolled back, connector deleted", []func(*engine.Observed){back, did(func(h *engine.History) { h.Deleted = true }), func(w *engine.Observed) { w.Connector = offsetmap.Absent[engine.Connector]() }}, RolledBack, "", "deleted the connector"},
 		{"rollback begun", []func(*engine.Observed){back, did(func(h *engine.History) { h.RollbackDone = false })}, RollingBack, engine.Rollback, ""},
 		{"rolled back, and running", []func(*engine.Observed){back, is("RUNNING", 1)}, Drifted, engine.Rollback, "RUNNING"},
