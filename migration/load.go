@@ -40,13 +40,8 @@ func (m *Migration) observeLoad(ctx context.Context, config map[string]string, t
 	return load, nil
 }
 
-// isTransactional reports whether the connector writes in transactions. If the workers do not say, the config decides.
 func (m *Migration) isTransactional(ctx context.Context) bool {
-	enabled, err := preflight.ExactlyOnceWorkers(ctx, m.connect)
-	if err != nil {
-		return m.connectorConfig[mm2config.KeyExactlyOnce] != ""
-	}
-	return enabled
+	return service.IsTransactional(ctx, m.connect, m.connectorConfig)
 }
 
 func (m *Migration) quotas(ctx context.Context) capacity.Quotas {

@@ -12,34 +12,35 @@ import (
 
 // This file is about workers with exactly-once support, on which every connector writes in transactions.
 
-// IsTransactional reports whether the connector writes in transactions. It asks the workers only once.
-// If they do not say, as with a read-only login, the config decides.
-func (s *Snapshot) IsTransactional(ctx context.Context) bool {
-	if s.transactional != nil {
-		return *s.transactional
-	}
-	ask := func() (bool, error) { return preflight.ExactlyOnceWorkers(ctx, s.Connect) }
-	if s.Listing != nil && s.Listing.ExactlyOnce != nil {
-		ask = s.Listing.ExactlyOnce
-	}
-	enabled, err := ask()
+// IsTransactional reports whether a connector writes in transactions. If the workers do not say, as with
+// a read-only login, its config decides.
+func IsTransactional(ctx context.Context, workers preflight.Connect, config connectrest.Config) bool {
+	return askOrInfer(config, func() (bool, error) { return preflight.ExactlyOnceWorkers(ctx, workers) })
+}
+
+func askOrInfer(config connectrest.Config, askWorkers func() (bool, error)) bool {
+	enabled, err := askWorkers()
 	if err != nil {
-		enabled = mm2config.Settings{Config: s.Effective()}.IsSet(mm2config.KeyExactlyOnce)
+		return mm2config.Settings{Config: config}.IsSet(mm2config.KeyExactlyOnce)
 	}
-	s.transactional = &enabled
 	return enabled
+}
+
+// IsTransactional is the function [IsTransactional] for this connector. It asks the workers only once.
+func (s *Snapshot) IsTransactional(ctx context.Context) bool {
+	switch {
+	case s.transactional != nil:
+	case s.Listing != nil && s.Listing.ExactlyOnce != nil:
+		s.transactional = new(askOrInfer(s.Effective(), s.Listing.ExactlyOnce))
+	default:
+		s.transactional = new(IsTransactional(ctx, s.Connect, s.Effective()))
+	}
+	return *s.transactional
 }
 
 // KeepsOffsets reports whether the workers would fail to delete a connector's offset: see [connectrest.Config.HasOwnOffsetsTopic].
 func KeepsOffsets(ctx context.Context, workers preflight.Connect, config connectrest.Config) bool {
-	if !config.HasOwnOffsetsTopic() {
-		return false
-	}
-	enabled, err := preflight.ExactlyOnceWorkers(ctx, workers)
-	if err != nil {
-		return config[mm2config.KeyExactlyOnce] != ""
-	}
-	return enabled
+	return config.HasOwnOffsetsTopic() && IsTransactional(ctx, workers, config)
 }
 
 // Fence fences the tasks of a STOPPED connector, unless the workers are known to have no exactly-once support.

@@ -23,6 +23,7 @@ import (
 // Remove deletes the ledger's connector with its offsets, then its topics, and checks that
 // they are gone. It returns the rehearsal's name, or "" if there is no ledger. Anything that
 // has one of the rehearsal's names but was not created by it is kept, and causes an error.
+// Offsets that the workers cannot delete stay.
 // After an error the ledger is kept too, and Remove can be called again.
 func (s Site) Remove(ctx context.Context) (Name, error) {
 	l, err := readLedger(s.Ledger)
