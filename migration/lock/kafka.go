@@ -90,9 +90,6 @@ type heldKafka struct {
 	at     producerEpoch
 }
 
-// maxRaises bounds how often the epoch is raised to leave it odd.
-const maxRaises = 4
-
 func (h *heldKafka) acquire(ctx context.Context) (producerEpoch, error) {
 	before, err := h.describe(ctx)
 	if err != nil {
@@ -117,18 +114,15 @@ func (h *heldKafka) acquire(ctx context.Context) (producerEpoch, error) {
 	return at, errors.Join(locked("another process that acquired it at the same time"), h.release(ctx, at))
 }
 
-// release raises the epoch until it is odd.
+// release raises the epoch until it is odd. An even result means that another process got the odd
+// epoch before it and has left, so each competing process causes at most one more request.
 func (h *heldKafka) release(ctx context.Context, at producerEpoch) (err error) {
-	for range maxRaises {
-		if !at.held() {
-			return nil
-		}
+	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
+	defer cancel()
+	for at.held() && err == nil {
 		at, err = h.raise(ctx)
-		if err != nil {
-			return err
-		}
 	}
-	return fmt.Errorf("kafka lock: transactional id %s is still held, at %s: other processes keep acquiring it", h.id, at)
+	return err
 }
 
 // Check asks the coordinator whether the epoch is the one that was acquired.

@@ -6,6 +6,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
@@ -152,6 +154,27 @@ func TestKafkaLockOfManyAtOnceIsHeldByOneAtMost(t *testing.T) {
 		if err := after.Release(); err != nil {
 			t.Error(err)
 		}
+	}
+}
+
+func TestKafkaLockIsFreedAfterManyCompetingRequests(t *testing.T) {
+	on := newCluster(t)
+	// Before each of the first ten requests, a competitor takes the odd epoch.
+	var epoch atomic.Int32
+	on.ControlKey(int16(kmsg.InitProducerID), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		on.KeepControl()
+		if epoch.Load() < 20 {
+			epoch.Add(1)
+		}
+		resp := kmsg.NewPtrInitProducerIDResponse()
+		resp.Version, resp.ProducerID, resp.ProducerEpoch = req.GetVersion(), 1, int16(epoch.Add(1))
+		return resp, nil, true
+	})
+	if _, err := kafkaLock(t, on, "mm2").Acquire(t.Context(), owner("li")); !errors.Is(err, lock.ErrLocked) {
+		t.Errorf("Acquire: got %v, want ErrLocked", err)
+	}
+	if got := epoch.Load(); got != 21 {
+		t.Errorf("the lock is left at epoch %d, want the odd epoch 21", got)
 	}
 }
 
