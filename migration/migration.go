@@ -21,7 +21,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/delivery"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/sharedlock"
@@ -183,7 +183,7 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 		log:             slog.New(slog.DiscardHandler),
 		now:             time.Now,
 		sleep:           ctxtime.Sleep,
-		actor:           cmp.Or(osuser.Name(), fmt.Sprintf("uid %d", os.Getuid())), // container images often have no user database
+		actor:           cmp.Or(program.User(), fmt.Sprintf("uid %d", os.Getuid())), // container images often have no user database
 		host:            host,
 		tool:            offsetmap.Tool{Name: "flinkmm2", Version: "devel"},
 		flushTimeout:    30 * time.Second,

@@ -12,7 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/program"
-	"github.com/flinkmm2/flinkmm2/internal/style"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -94,8 +94,8 @@ func pageOf(d *Document) page {
 	p := page{
 		Document: d, Title: d.title(), Headlines: d.headlines(), Events: shownEvents(d.Timeline), Statements: statementsOf(d),
 		// Both texts are embedded in the program, and the policy allows no others.
-		CSS: template.CSS(style.CSS), Script: template.JS(scriptText), //nolint:gosec // not a text of anybody else
-		Policy: fmt.Sprintf("default-src 'none'; style-src 'sha256-%s'; script-src 'sha256-%s'; base-uri 'none'; form-action 'none'", hashOf(style.CSS), hashOf(scriptText)),
+		CSS: template.CSS(tables.CSS), Script: template.JS(scriptText), //nolint:gosec // not a text of anybody else
+		Policy: fmt.Sprintf("default-src 'none'; style-src 'sha256-%s'; script-src 'sha256-%s'; base-uri 'none'; form-action 'none'", hashOf(tables.CSS), hashOf(scriptText)),
 		Tone:   d.tone(), Table: t, Changes: d.changes(),
 		FindingGroups: findingGroups(d.Findings), Areas: areasOf(d.Checks), Chart: chartOf(d), Points: pointsOf(d.Acceptance), Duplicates: d.duplicates(),
 	}

@@ -19,7 +19,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/krb5"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 )
 
 // hdfsCluster reads and writes one HDFS with the protocols of its NameNodes and DataNodes. It chooses the
@@ -72,7 +72,7 @@ func newHDFS(ctx context.Context, o *options, authority string) (objects, error)
 		settings[key] = strings.ToLower(strings.ReplaceAll(conf.get(key), " ", ""))
 	}
 	h.options = hdfs.ClientOptionsFromConf(settings)
-	h.options.User = cmp.Or(o.getenv("HADOOP_USER_NAME"), osuser.Name())
+	h.options.User = cmp.Or(o.getenv("HADOOP_USER_NAME"), program.User())
 	if strings.EqualFold(conf.get("hadoop.security.authentication"), "kerberos") {
 		if h.login, err = hdfsLogin(o.getenv); err != nil {
 			return nil, err

@@ -14,7 +14,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -96,7 +96,7 @@ func (s Store) commit(ctx context.Context, action, digest, by string, write func
 	if plan.Digest != digest {
 		return nil, 0, fmt.Errorf("not approved: %w: its digest is %s", offsetmap.ErrPlan, plan.Digest)
 	}
-	release, err := statedir.TakeLock(ctx, s.Dir, s.Connector, osuser.Name())
+	release, err := statedir.TakeLock(ctx, s.Dir, s.Connector, program.User())
 	if err != nil {
 		return nil, 0, err
 	}
@@ -140,6 +140,6 @@ func (s Store) write(document interface{ Encode() ([]byte, error) }, names ...st
 }
 
 func (s Store) journal(ctx context.Context, e journal.Entry) error {
-	e.At, e.Connector, e.By, e.Tool = time.Now().UTC(), s.Connector, osuser.Name(), s.Tool
+	e.At, e.Connector, e.By, e.Tool = time.Now().UTC(), s.Connector, program.User(), s.Tool
 	return journal.NewFile(filepath.Join(s.Dir, statedir.Journal)).Append(ctx, e)
 }

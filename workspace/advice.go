@@ -9,7 +9,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -95,7 +95,7 @@ func (o CutoverOptions) step() hint.Step {
 	if o.Approval.Digest == "" {
 		return hint.Step{"cutover"}
 	}
-	if by := o.Approval.By; by != "" && by != osuser.Name() {
+	if by := o.Approval.By; by != "" && by != program.User() {
 		return hint.Step{"cutover", "--approve", o.Approval.Digest, "--by", by}
 	}
 	return hint.Step{"cutover", "--approve", o.Approval.Digest}

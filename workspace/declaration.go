@@ -15,7 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
@@ -300,7 +300,7 @@ func (d *Declaration) reconfigure(ctx context.Context, path string, seen history
 	if err != nil || m.Connector.Name != created || m.Connector.Resource != "" {
 		return err
 	}
-	release, err := statedir.TakeLock(ctx, d.Dir(), created, osuser.Name())
+	release, err := statedir.TakeLock(ctx, d.Dir(), created, program.User())
 	if err != nil {
 		return err
 	}

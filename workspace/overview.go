@@ -15,7 +15,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
-	"github.com/flinkmm2/flinkmm2/internal/style"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -57,7 +56,7 @@ func (s Set) Report(ctx context.Context) ([]Result[*report.Document], error) {
 		}
 		return d, err
 	})
-	page := indexPage{CSS: template.CSS(style.CSS), At: offsetmap.At(time.Now()), Reports: map[string]string{}} //nolint:gosec // the style sheet is embedded
+	page := indexPage{CSS: template.CSS(tables.CSS), At: offsetmap.At(time.Now()), Reports: map[string]string{}} //nolint:gosec // the style sheet is embedded
 	page.Approved = map[string][]string{}
 	for i, r := range results {
 		if r.Value != nil && r.Value.Approval != nil && r.Value.Approval.SetDigest != "" {

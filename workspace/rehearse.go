@@ -12,7 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/shadow"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
@@ -93,7 +93,7 @@ func (w *Workspace) Rehearse(ctx context.Context, o RehearseOptions) (r *Rehears
 		return nil, err
 	}
 	s := withSavepoint(w.session(), o.Savepoint)
-	release, err := statedir.TakeLock(ctx, s.PathOf(statedir.Rehearsal), s.Connector.Name, osuser.Name())
+	release, err := statedir.TakeLock(ctx, s.PathOf(statedir.Rehearsal), s.Connector.Name, program.User())
 	if err != nil {
 		return nil, hint.Next(fmt.Errorf("rehearse: %w", err), "{run:rehearse}, after the other rehearsal has finished")
 	}

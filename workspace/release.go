@@ -14,8 +14,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
@@ -113,7 +113,7 @@ func (d *Declaration) enterService(ctx context.Context, o Options) {
 		return
 	}
 	defer w.Close()
-	_, _ = w.Update(ctx, migration.Approval{By: osuser.Name()})
+	_, _ = w.Update(ctx, migration.Approval{By: program.User()})
 }
 
 func explainDenied(err error) error {

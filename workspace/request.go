@@ -13,7 +13,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
@@ -154,9 +154,9 @@ func (r Request) claims() (all []claim, err error) {
 // update changes the stored claims, under a lock of their own.
 func (r Request) update(ctx context.Context, change func([]claim) ([]claim, error)) error {
 	dir := filepath.Dir(r.path())
-	release, err := statedir.TakeLock(ctx, dir, "", osuser.Name())
+	release, err := statedir.TakeLock(ctx, dir, "", program.User())
 	for errors.Is(err, lock.ErrLocked) && ctxtime.Sleep(ctx, 20*time.Millisecond) == nil {
-		release, err = statedir.TakeLock(ctx, dir, "", osuser.Name())
+		release, err = statedir.TakeLock(ctx, dir, "", program.User())
 	}
 	if err != nil {
 		return err

@@ -14,8 +14,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 )
@@ -74,7 +74,7 @@ func (s Set) lock(ctx context.Context) (unlock func(), _ error) {
 	if err := statedir.Create(s.stateDir()); err != nil {
 		return nil, err
 	}
-	return statedir.TakeLock(ctx, s.stateDir(), "", osuser.Name())
+	return statedir.TakeLock(ctx, s.stateDir(), "", program.User())
 }
 
 // locate returns the member with a name, without opening it.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
@@ -55,7 +55,7 @@ func (s Set) takeTurn(ctx context.Context) (release func(), _ error) {
 		return nil, err
 	}
 	dir := filepath.Join(s.stateDir(), "turn")
-	releaseOwn, err := statedir.TakeLock(ctx, filepath.Join(dir, statedir.Hash(encoded(s.Only))), "", osuser.Name())
+	releaseOwn, err := statedir.TakeLock(ctx, filepath.Join(dir, statedir.Hash(encoded(s.Only))), "", program.User())
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (s Set) takeTurn(ctx context.Context) (release func(), _ error) {
 // takeTurnOfAll fails while another caller has the turn, or holds the lock of the set. It does not keep that
 // lock, because the caller's next method takes it.
 func (s Set) takeTurnOfAll(ctx context.Context, dir string) (release func(), _ error) {
-	release, err := statedir.TakeLock(ctx, dir, "", osuser.Name())
+	release, err := statedir.TakeLock(ctx, dir, "", program.User())
 	if err != nil {
 		return nil, err
 	}

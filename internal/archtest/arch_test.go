@@ -48,11 +48,11 @@ var layers = []string{
 	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/engine",
 	"internal/catalog internal/kafkaread internal/restapi internal/mm2config internal/savepointdir internal/yarn",
 	"internal/sharing",
-	"offsetmap internal/awscreds internal/credfile internal/ctxtime internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/osuser internal/parallel internal/program internal/strictyaml",
+	"offsetmap internal/awscreds internal/credfile internal/ctxtime internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/parallel internal/program internal/strictyaml",
 	"advice internal/outcome",
 	"internal/hint",
 	"internal/collect internal/english internal/escape internal/userfile internal/usertime",
-	"internal/checkid internal/memory internal/style",
+	"internal/checkid internal/memory",
 }
 
 // Adapters exist to wrap other modules. The rest of the library imports only coreModules.

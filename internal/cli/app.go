@@ -18,7 +18,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -260,7 +259,7 @@ func (a *app) withManners(root *cobra.Command) *cobra.Command {
 			cmd.ValidArgsFunction = cobra.NoFileCompletions
 		}
 		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-			if f.Name == "by" && f.DefValue == osuser.Name() { // keep the user's name out of the manual
+			if f.Name == "by" && f.DefValue == program.User() { // keep the user's name out of the manual
 				f.DefValue, f.Usage = "", f.Usage+" (default your user name)"
 			}
 			giveVariable(cmd, f)

@@ -18,7 +18,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 )
 
@@ -135,7 +134,7 @@ func TestTheReferenceIsCurrent(t *testing.T) {
 		t.Errorf("docs/cli.md is stale: run make cli-docs (-kept +now)\n%s", diff)
 	}
 	for l := range strings.Lines(now) {
-		if strings.HasPrefix(l, "| `--by ") && strings.Contains(l, "`"+osuser.Name()+"`") {
+		if strings.HasPrefix(l, "| `--by ") && strings.Contains(l, "`"+program.User()+"`") {
 			t.Errorf("the reference depends on who generates it: %s", l)
 		}
 	}

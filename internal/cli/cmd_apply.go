@@ -14,7 +14,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
@@ -108,7 +107,7 @@ func checkApproval(what string, a migration.Approval, seen string) error {
 // command runs. what and seen are as in [checkApproval].
 func withApproval(cmd *cobra.Command, into *migration.Approval, digestUsage, what, seen string) *cobra.Command {
 	cmd.Flags().StringVar(&into.Digest, "digest", "", digestUsage+" (required)")
-	cmd.Flags().StringVar(&into.By, "by", osuser.Name(), "who approves")
+	cmd.Flags().StringVar(&into.By, "by", program.User(), "who approves")
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		return cmp.Or(cmd.ValidateRequiredFlags(), checkApproval(what, *into, seen))
 	}

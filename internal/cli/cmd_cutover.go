@@ -26,7 +26,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/savepointdir"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
@@ -44,7 +44,7 @@ type cutoverFlags struct {
 }
 
 func (a *app) cutoverCommand() *cobra.Command {
-	f := cutoverFlags{by: osuser.Name()}
+	f := cutoverFlags{by: program.User()}
 	cmd := a.step("cutover", "Stop the Flink job, start MirrorMaker 2, and prove that no record was lost",
 		`cutover replaces the running Flink job. While the job runs, it takes a trial savepoint,
 runs every check, prints a draft of the plan, and creates the connector STOPPED. It then
@@ -233,7 +233,7 @@ func (a *app) dryRun(ctx context.Context, s *session.Session, f cutoverFlags) er
 			a.pod.Said("consumers: " + change)
 		}
 	}
-	if a.pod == nil && f.by == osuser.Name() {
+	if a.pod == nil && f.by == program.User() {
 		a.note("note: the approver is recorded as %s, unless you add --by NAME to the next command", escape.Name(f.by))
 	}
 	a.next("cutover", "--approve", draft.Digest)

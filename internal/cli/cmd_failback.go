@@ -13,7 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -44,7 +44,7 @@ func (f *rollbackFlags) add(cmd *cobra.Command) {
 	flags.BoolVar(&f.choices, "choices", false, "only count the records that each rollback method would duplicate and lose; safe at any time")
 	flags.StringVar(&f.flinkStopped, "flink-stopped", "", "attest how Flink ended: stopped-with-savepoint, canceled or failed")
 	flags.StringVar(&f.reason, "reason", "", "how you know that the job ended that way and is not running now")
-	flags.StringVar(&f.by, "by", osuser.Name(), "who attests it; attest.by of the migration file replaces the default")
+	flags.StringVar(&f.by, "by", program.User(), "who attests it; attest.by of the migration file replaces the default")
 }
 
 // check refuses several rollback methods at once, and flags that need a method when none is given.

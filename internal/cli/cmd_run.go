@@ -26,7 +26,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
@@ -415,7 +415,7 @@ func (a *app) listSteps() error {
 }
 
 func (g *guide) walk(ctx context.Context) error {
-	g.by = cmp.Or(g.by, osuser.Name())
+	g.by = cmp.Or(g.by, program.User())
 	switch {
 	case g.output != "table":
 		return hint.Usagef("the run command is interactive and does not support -o %s: use the individual commands", g.output)

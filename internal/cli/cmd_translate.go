@@ -18,7 +18,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
@@ -54,7 +53,7 @@ const stateWithoutFile = "flinkmm2-state"
 func waiverFlags(cmd *cobra.Command, into *[]offsetmap.Acceptance) *string {
 	findings := cmd.Flags().StringArray("accept", nil, "waive a finding, given as `CHECK=SCOPE`; repeatable")
 	reason := cmd.Flags().String("reason", "", "why the findings can be waived")
-	by := cmd.Flags().String("by", osuser.Name(), "name of the responsible person")
+	by := cmd.Flags().String("by", program.User(), "name of the responsible person")
 	cmd.MarkFlagsRequiredTogether("accept", "reason")
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		for _, text := range *findings {

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
@@ -57,7 +57,7 @@ refused. They are applied one after another, up to the first that fails.`,
 	flags := cmd.Flags()
 	flags.Bool("dry-run", false, "only show the difference and its digest, which is the default")
 	flags.StringVar(&o.Approval.Digest, "approve", "", "the digest of the difference that you approve")
-	flags.StringVar(&o.Approval.By, "by", osuser.Name(), "who approves")
+	flags.StringVar(&o.Approval.By, "by", program.User(), "who approves")
 	flags.BoolVar(&o.Repair, "repair", false, "also copy again what the target lacks")
 	flags.BoolVar(&o.CancelRollback, "cancel-rollback", false, "start the connector again after a rollback that has not given Flink its offsets")
 	cmd.MarkFlagsMutuallyExclusive("dry-run", "approve")

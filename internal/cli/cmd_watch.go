@@ -19,7 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -455,7 +455,7 @@ func (f *watchFlags) add(cmd *cobra.Command) {
 	flags.BoolVar(&f.how.Resume, "resume", false, "in a proof from the cutover offsets, continue where the last watch --resume of this plan stopped")
 	flags.Int64Var(&f.duplicates.Value, "acknowledge-duplicates", 0, "first record that consumers tolerate this many duplicates, the number that the watch command has counted")
 	flags.StringVar(&f.duplicates.Reason, "reason", "", "with --acknowledge-duplicates, why consumers tolerate them")
-	flags.StringVar(&f.duplicates.By, "by", osuser.Name(), "with --acknowledge-duplicates, who acknowledges them")
+	flags.StringVar(&f.duplicates.By, "by", program.User(), "with --acknowledge-duplicates, who acknowledges them")
 }
 
 // check returns a usage error for flags that cannot be combined or have invalid values.

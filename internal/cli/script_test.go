@@ -24,7 +24,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakeaws"
 	"github.com/flinkmm2/flinkmm2/internal/testing/testmain"
@@ -520,7 +519,7 @@ func settled(ts *testscript.TestScript, text string) string {
 	for _, name := range []string{"FIXTURES", "TESTDATA", "WORK"} {
 		text = strings.ReplaceAll(text, ts.Getenv(name), "$"+name)
 	}
-	if by := osuser.Name(); by != "" {
+	if by := program.User(); by != "" {
 		text = strings.ReplaceAll(text, "started by "+by, "started by <user>")
 	}
 	return text

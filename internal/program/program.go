@@ -1,8 +1,8 @@
-// Package program holds the name under which the program was invoked, for the commands
-// that its help and messages offer.
+// Package program knows how the program was invoked: under which name, and by which user.
 package program
 
 import (
+	"os/user"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -39,4 +39,12 @@ func Shown(tool string) string {
 		return Name
 	}
 	return tool
+}
+
+// User returns the name of the user who runs the process, or "" if the system does not know it.
+func User() string {
+	if u, err := user.Current(); err == nil {
+		return u.Username
+	}
+	return ""
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -17,7 +17,7 @@ func (s *Session) AwaitLocks(ctx context.Context) {
 	all, _ := s.locks()
 	for _, l := range all {
 		for first := true; ; first = false {
-			held, err := l.Acquire(ctx, lock.Owner{Connector: s.Connector.Name, By: osuser.Name(), Since: offsetmap.At(time.Now())})
+			held, err := l.Acquire(ctx, lock.Owner{Connector: s.Connector.Name, By: program.User(), Since: offsetmap.At(time.Now())})
 			if err == nil {
 				_ = held.Release()
 			}

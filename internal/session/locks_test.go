@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 )
 
@@ -20,13 +20,13 @@ func (f onWrite) Write(p []byte) (int, error) {
 func TestSession_AwaitLocks_WaitsForTheHolderAndKeepsNoLock(t *testing.T) {
 	t.Parallel()
 	m := &config.Migration{File: config.File{State: config.StateSection{Dir: t.TempDir()}}}
-	release, err := statedir.TakeLock(t.Context(), m.State.Dir, "copy", osuser.Name())
+	release, err := statedir.TakeLock(t.Context(), m.State.Dir, "copy", program.User())
 	if err != nil {
 		t.Fatal(err)
 	}
 	// The lock is released only once the session has said that it waits.
 	New(m, Options{Logger: slog.New(slog.NewTextHandler(onWrite(release), nil))}).AwaitLocks(t.Context())
-	if release, err = statedir.TakeLock(t.Context(), m.State.Dir, "copy", osuser.Name()); err != nil {
+	if release, err = statedir.TakeLock(t.Context(), m.State.Dir, "copy", program.User()); err != nil {
 		t.Fatalf("the lock is still taken: %v", err)
 	}
 	release()
