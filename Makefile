@@ -43,8 +43,8 @@ matrix: ## the tests of make e2e and make containers, also on Kafka 3.9 and on e
 race: ## the tests of make e2e, with the race detector
 	go test -tags slow,e2e -timeout 60m -p 1 -race $(TESTFLAGS) ./...
 
-containers: ## the module internal/e2e: images, manifests and part of the fault matrix (Docker, Java 17, Maven, .ci/kubernetes-tools.sh, promtool, kubernetes-validate)
-	go test -C internal/e2e -timeout 30m -p 1 $(TESTFLAGS) ./...
+containers: ## the module internal/testing/e2e: images, manifests and part of the fault matrix (Docker, Java 17, Maven, .ci/kubernetes-tools.sh, promtool, kubernetes-validate)
+	go test -C internal/testing/e2e -timeout 30m -p 1 $(TESTFLAGS) ./...
 
 kubernetes: ## the Helm chart as a service, and upgrades from the released chart, on a real cluster (root, containerd; see internal/testing/helmchart/doc.go)
 	@.ci/kubernetes-tools.sh >/dev/null
@@ -89,17 +89,17 @@ fuzz: ## run every fuzz target for FUZZTIME (30s, or total=1h for all); FUZZPACK
 	@nice -n 19 .ci/fuzz.sh $(FUZZTIME) $(FUZZPACKAGES)
 
 bench-flink: ## compare the savepoint reader's speed with Flink's (Java 17, Maven)
-	@go run ./internal/bench/flink $(BENCHFLAGS)
+	@go run ./internal/testing/bench/flink $(BENCHFLAGS)
 
 bench-proof: ## time and peak memory of flinkmm2 compare, a plain consumer and kcat on real brokers, local and 40 ms away (Linux, kcat)
-	@go test -C internal/bench/proof -tags slow,e2e -run '^$$' -bench '^BenchmarkCompare$$' -benchtime 1x -timeout 60m $(BENCHFLAGS)
+	@go test -C internal/testing/bench/proof -tags slow,e2e -run '^$$' -bench '^BenchmarkCompare$$' -benchtime 1x -timeout 60m $(BENCHFLAGS)
 
 bench-connect: ## time offset writes: compared with curl, and in batches of several sizes on a real worker
-	@go run ./internal/bench/connect $(BENCHFLAGS)
-	@go test -tags slow,e2e ./internal/bench/connect -run '^$$' -bench '^BenchmarkRealWorker$$' -benchtime 1x -timeout 60m -worker $(CONNECT_WORKER) $(WORKERFLAGS)
+	@go run ./internal/testing/bench/connect $(BENCHFLAGS)
+	@go test -tags slow,e2e ./internal/testing/bench/connect -run '^$$' -bench '^BenchmarkRealWorker$$' -benchtime 1x -timeout 60m -worker $(CONNECT_WORKER) $(WORKERFLAGS)
 
 bench-inputs: ## time and peak memory of the program for each kind of input: usual, ten times that, and oversized (Linux)
-	@go test -tags slow ./internal/bench/inputs -run '^$$' -bench . -benchtime 3x $(BENCHFLAGS)
+	@go test -tags slow ./internal/testing/bench/inputs -run '^$$' -bench . -benchtime 3x $(BENCHFLAGS)
 
 # The first run downloads and compiles, because the network namespace of the second reaches no registry.
 VOLUME = go test -C internal/testing/volume -tags volume -count=1 -run '^TestDownload$$' && \
@@ -139,13 +139,13 @@ bench-all-jobs: ## compare the cutover of 20 jobs and the status of 100 with tho
 	@go test -C internal/testing/alljobs -tags slow,e2e -run '^$$' -bench '^BenchmarkAllJobs$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
 
 bench-service: ## compare the status of 1,000 connectors with that of a release, and time faults until they are in the metrics (Linux, GNU time)
-	@go test -tags slow ./internal/bench/service -run '^$$' -bench . -benchtime 1x -timeout 60m $(BENCHFLAGS)
+	@go test -tags slow ./internal/testing/bench/service -run '^$$' -bench . -benchtime 1x -timeout 60m $(BENCHFLAGS)
 
 bench-rebalance: ## measure how long tasks pause when one of three workers is replaced, for each rebalance delay (Docker)
-	@go test -C internal/e2e ./docker -run '^$$' -bench '^BenchmarkRebalanceDelay$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
+	@go test -C internal/testing/e2e ./docker -run '^$$' -bench '^BenchmarkRebalanceDelay$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
 
 faults: ## run the fault matrix, or the cases that match FAULTS, on real brokers and workers; prints each outcome
-	@nice go test -C internal/e2e ./faults -count=1 -v -timeout 180m -run '^TestMatrix$$' -faults.cases '$(FAULTS)' \
+	@nice go test -C internal/testing/e2e ./faults -count=1 -v -timeout 180m -run '^TestMatrix$$' -faults.cases '$(FAULTS)' \
 		-faults.labs 3 -faults.at-once 1 $(TESTFLAGS)
 
 diagnose: ## produce each fault that flinkmm2 diagnose names, on real brokers and a worker of CONNECT_WORKER (4.3.1)
@@ -165,7 +165,7 @@ cutover: ## a whole migration on real brokers and a real worker over SASL_SSL, s
 	@go test -tags slow,e2e ./internal/cli -count=1 -timeout 30m -run '^TestAWholeMigrationOverSASLSSL$$' -transcript $(TESTFLAGS)
 
 api: ## write api.txt, the list of all exported names
-	@go test ./internal/compat -tags slow -run '^TestEveryExportedNameIsListed$$' -update-api
+	@go test ./internal/testing/compat -tags slow -run '^TestEveryExportedNameIsListed$$' -update-api
 
 cli-docs: ## generate docs/cli.md from the commands of the program
 	@page=$$(go run ./cmd/flinkmm2 manual) && printf '%s\n' "$$page" >docs/cli.md

@@ -33,13 +33,13 @@ tidy() { (set -o pipefail; go -C "$1" mod tidy -diff 2>&1 | .ci/without-addresse
 
 scripts() {
   command -v shellcheck >/dev/null || { echo "NOT CHECKED: shellcheck is not installed"; return 0; }
-  git ls-files -coz --exclude-standard -- '*.sh' .ci/run 'internal/e2e/containers/broker/*' ':!:**/Dockerfile' | xargs -0 shellcheck
+  git ls-files -coz --exclude-standard -- '*.sh' .ci/run 'internal/testing/e2e/containers/broker/*' ':!:**/Dockerfile' | xargs -0 shellcheck
 }
 
 check gofumpt formatted
 check shellcheck scripts
 check govulncheck .ci/vulncheck.sh
-for module in . internal/e2e; do
+for module in . internal/testing/e2e; do
   check "go mod tidy ($module)" tidy "$module"
   check "golangci-lint ($module)" linted "$module"
 done

@@ -19,7 +19,7 @@ if (($# == 0)) && [[ $("${govulncheck[@]}" ./offsetmap 2>&1) == *'fetching vulne
 fi
 
 failed=0
-for module in . internal/e2e; do
+for module in . internal/testing/e2e; do
   status=0
   out=$("${govulncheck[@]}" -C "$module" ./... 2>&1) || status=$?
   found=$(sed -nE 's/^Vulnerability #[0-9]+: //p' <<<"$out" | sort | xargs)

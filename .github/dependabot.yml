@@ -8,9 +8,9 @@ updates:
       actions: {patterns: ["*"]}
 
   - package-ecosystem: gomod
-    directories: [/, /internal/e2e]
+    directories: [/, /internal/testing/e2e]
     schedule: {interval: monthly}
-    # One pull request, because internal/e2e replaces the root module and must stay tidy with it.
+    # One pull request, because internal/testing/e2e replaces the root module and must stay tidy with it.
     groups:
       go: {patterns: ["*"]}
     ignore:

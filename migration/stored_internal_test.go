@@ -10,7 +10,7 @@ import (
 )
 
 func TestACheckpointOfTheReleaseOpensWhole(t *testing.T) {
-	raw, err := os.ReadFile("../internal/compat/testdata/544b173/proof.checkpoint.json")
+	raw, err := os.ReadFile("../internal/testing/compat/testdata/544b173/proof.checkpoint.json")
 	if err != nil {
 		t.Fatal(err)
 	}

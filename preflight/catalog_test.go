@@ -138,7 +138,7 @@ func later(t *testing.T) map[string]bool {
 // productFiles returns the module's Go files, without tests, their support, and package checkid.
 func productFiles(t *testing.T) []string {
 	t.Helper()
-	other := regexp.MustCompile(`^\.\./(internal/(testing|e2e|bench|tools|compat|checkid)|examples)/|test/[^/]*$`)
+	other := regexp.MustCompile(`^\.\./(internal/(testing|checkid)|examples)/|test/[^/]*$`)
 	return slices.DeleteFunc(sourceFiles(t, ".."), other.MatchString)
 }
 

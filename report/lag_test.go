@@ -55,7 +55,7 @@ func TestTheChartBeginsAtTheStop(t *testing.T) {
 // The first release stored the progress of the comparison under the name lag.
 func TestTheProgressOfAComparisonIsNotChartedAsLag(t *testing.T) {
 	t.Parallel()
-	const released = "../internal/compat/testdata/544b173/"
+	const released = "../internal/testing/compat/testdata/544b173/"
 	plan, err := migration.ReadPlan(released + "plan.json")
 	if err != nil {
 		t.Fatal(err)

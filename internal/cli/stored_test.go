@@ -18,7 +18,7 @@ func TestFilesOfTheReleaseOpenWhole(t *testing.T) {
 
 func opensWhole[T any](t *testing.T, name, kind string) {
 	t.Helper()
-	path := "../compat/testdata/544b173/" + name
+	path := "../testing/compat/testdata/544b173/" + name
 	raw, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

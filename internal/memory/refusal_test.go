@@ -29,7 +29,7 @@ import (
 
 // The limit belongs to the process, so the tests of all readers are here, and none is parallel.
 
-const released = "../compat/testdata/544b173/"
+const released = "../testing/compat/testdata/544b173/"
 
 func must(t *testing.T, err error) {
 	t.Helper()

@@ -8,7 +8,7 @@ import (
 )
 
 func TestALedgerOfTheReleaseOpensWhole(t *testing.T) {
-	const path = "../compat/testdata/544b173/rehearsal-ledger.json"
+	const path = "../testing/compat/testdata/544b173/rehearsal-ledger.json"
 	raw, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

@@ -55,7 +55,7 @@ func (n *node) importImages(t *testing.T) {
 	java, err = filepath.EvalSymlinks(java)
 	must(t, err)
 	worker.addJava(filepath.Dir(filepath.Dir(java)))
-	worker.add(root+"/internal/e2e/containers/release/bin", "/opt/kafka/bin")
+	worker.add(root+"/internal/testing/e2e/containers/release/bin", "/opt/kafka/bin")
 	worker.add(lab.Jars(t, lab.DefaultVersion), "/opt/kafka/libs")
 	worker.add(lab.Agent(t, agentVersion), "/opt/kafka/libs/jmx_prometheus_javaagent.jar")
 	worker.followDockerfile("mm2", root+"/docker/mm2")

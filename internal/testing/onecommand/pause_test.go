@@ -24,7 +24,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
-	"github.com/flinkmm2/flinkmm2/internal/bench/stats"
+	"github.com/flinkmm2/flinkmm2/internal/testing/bench/stats"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/workspace"

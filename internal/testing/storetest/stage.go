@@ -1,6 +1,6 @@
 // Package storetest holds the tests that package stores must pass against every kind of
 // object store. S3 and WebHDFS run them in package stores. GCS runs them in the module
-// internal/e2e, because its emulator has many dependencies.
+// internal/testing/e2e, because its emulator has many dependencies.
 package storetest
 
 import (

@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/flinkmm2/flinkmm2/internal/bench/stats"
+	"github.com/flinkmm2/flinkmm2/internal/testing/bench/stats"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
