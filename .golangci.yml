@@ -133,7 +133,7 @@ linters:
       # Programs own their process.
       - path: ^(cmd|examples|internal/(cli|testing/(bench|tools)))/
         linters: [forbidigo]
-      - path: ^(examples|internal/(cli|tables|testing/(bench|tools)))/
+      - path: ^(examples|internal/(cli|text/tables|testing/(bench|tools)))/
         linters: [errcheck]
         text: fmt.Fprint
       # Starting programs is what they are for.

@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/flinkmm2/flinkmm2/internal/awscreds"
+	"github.com/flinkmm2/flinkmm2/internal/auth/awscreds"
 
-	"github.com/flinkmm2/flinkmm2/internal/krb5"
+	"github.com/flinkmm2/flinkmm2/internal/auth/krb5"
 )
 
 // Explain returns a hint for an error from a client that uses these properties: which

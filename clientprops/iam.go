@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/aws"
 
-	"github.com/flinkmm2/flinkmm2/internal/awscreds"
+	"github.com/flinkmm2/flinkmm2/internal/auth/awscreds"
 )
 
 // iam signs with the credentials that aws-msk-iam-auth would choose for these options.

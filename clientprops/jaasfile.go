@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/credfile"
-	"github.com/flinkmm2/flinkmm2/internal/jaas"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/internal/auth/credfile"
+	"github.com/flinkmm2/flinkmm2/internal/auth/jaas"
+	"github.com/flinkmm2/flinkmm2/internal/files/userfile"
 )
 
 const propertyJAAS = "java.security.auth.login.config"

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/clientprops"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/internal/files/userfile"
 )
 
 const jaasOption = "-Djava.security.auth.login.config="

@@ -11,7 +11,7 @@ import (
 
 	"github.com/youmark/pkcs8"
 
-	"github.com/flinkmm2/flinkmm2/internal/credfile"
+	"github.com/flinkmm2/flinkmm2/internal/auth/credfile"
 )
 
 var pemBlock = regexp.MustCompile(`(-----BEGIN [A-Z ]+-----)\s*([A-Za-z0-9+/=\s]*?)\s*(-----END [A-Z ]+-----)`)

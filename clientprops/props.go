@@ -11,7 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/flinkmm2/flinkmm2/internal/credfile"
+	"github.com/flinkmm2/flinkmm2/internal/auth/credfile"
 )
 
 // Props holds validated client properties. The zero value uses PLAINTEXT and has no

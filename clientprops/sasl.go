@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"github.com/flinkmm2/flinkmm2/internal/jaas"
+	"github.com/flinkmm2/flinkmm2/internal/auth/jaas"
 )
 
 const (

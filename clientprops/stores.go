@@ -13,7 +13,7 @@ import (
 
 	"software.sslmate.com/src/go-pkcs12"
 
-	"github.com/flinkmm2/flinkmm2/internal/credfile"
+	"github.com/flinkmm2/flinkmm2/internal/auth/credfile"
 )
 
 // Store types. Java accepts PKCS12 for JKS and JKS for PKCS12 (keystore.type.compat), so

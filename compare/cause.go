@@ -7,8 +7,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/flinkmm2/flinkmm2/internal/cause"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/sample/cause"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 )
 
 // ConnectorInfo is the response of GET /connectors/NAME and POST /connectors. It does

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
 )
 
 // ErrStartedAnyway means that a connector created as STOPPED or PAUSED was seen running

@@ -11,8 +11,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
 )
 
 // Stop requests state STOPPED (KIP-875) and returns when the worker has accepted the

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
 )
 
 // An Offset is one entry of a connector's offsets. Each connector defines its own JSON

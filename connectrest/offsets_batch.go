@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
 )
 
 // The default limits for one part of a large offset write. A worker does not limit the

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/credfile"
+	"github.com/flinkmm2/flinkmm2/internal/auth/credfile"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 )
 
 // WorkerInfo is the response of GET /.

@@ -3,7 +3,7 @@ package flinkstate
 import (
 	"encoding/binary"
 
-	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 )
 
 const (

@@ -9,9 +9,9 @@ import (
 	"math"
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/english"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
-	"github.com/flinkmm2/flinkmm2/internal/memory"
+	"github.com/flinkmm2/flinkmm2/internal/files/memory"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
+	"github.com/flinkmm2/flinkmm2/internal/text/escape"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
 )
 
 // Versions of the operator state backend's format (OperatorBackendSerializationProxy). Flink 1.3

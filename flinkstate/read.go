@@ -16,8 +16,8 @@ import (
 	"sync"
 	"unicode/utf8"
 
-	"github.com/flinkmm2/flinkmm2/internal/localfs"
-	"github.com/flinkmm2/flinkmm2/internal/memory"
+	"github.com/flinkmm2/flinkmm2/internal/files/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/files/memory"
 )
 
 // metadataName is the file that makes a directory a savepoint or checkpoint

@@ -10,7 +10,7 @@ import (
 	"sort"
 	"strconv"
 
-	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/text/escape"
 )
 
 // copiedFile is a file of the new savepoint.

@@ -13,9 +13,9 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"github.com/flinkmm2/flinkmm2/internal/english"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
-	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/files/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
+	"github.com/flinkmm2/flinkmm2/internal/text/escape"
 )
 
 // Rewritten is a savepoint that [PreparedRewrite.WriteDir] has written.

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
 )
 
 // SinkKind names the kind of a sink.

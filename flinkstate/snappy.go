@@ -7,7 +7,7 @@ import (
 
 	"github.com/klauspost/compress/snappy"
 
-	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
 )
 
 const (

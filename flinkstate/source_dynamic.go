@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 )
 
 // parseDynamic reads a split of DynamicKafkaSourceSplitSerializer version 1: a cluster

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
 )
 
 // Numbers that the FlinkKafkaConsumer stores where it has no offset

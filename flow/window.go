@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/base/ctxtime"
 )
 
 // A Window is a function that waits between two measurements of a [Flow].

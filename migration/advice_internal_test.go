@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/advice"
-	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/steps/engine"
 )
 
 // Verify checks only a plan's offsets in Connect. It cannot check a config update, a resume, a

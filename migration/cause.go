@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/cause"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/sample/cause"
 )
 
 // findCauses describes what the faults of a report have in common. It reads nothing for a copy that

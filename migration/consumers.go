@@ -3,9 +3,9 @@ package migration
 import (
 	"context"
 
-	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/consumers"
-	"github.com/flinkmm2/flinkmm2/internal/readers"
+	"github.com/flinkmm2/flinkmm2/internal/consumers/readers"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/steps/history"
 )
 
 // A Disruption is a change from outside that undoes a cutover, even if the target still has every

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/assess"
-	"github.com/flinkmm2/flinkmm2/internal/sharing"
+	"github.com/flinkmm2/flinkmm2/internal/checks/sharing"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/flinkmm2/flinkmm2/internal/catalog"
+	"github.com/flinkmm2/flinkmm2/internal/checks/catalog"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/capacity"
-	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/offsetmap"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
-	"github.com/flinkmm2/flinkmm2/internal/stage"
+	"github.com/flinkmm2/flinkmm2/internal/steps/stage"
 )
 
 // This file holds the parts of a status that say whether records are being copied.

@@ -23,10 +23,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
-	"github.com/flinkmm2/flinkmm2/internal/stage"
+	"github.com/flinkmm2/flinkmm2/internal/steps/engine"
+	"github.com/flinkmm2/flinkmm2/internal/steps/stage"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -489,12 +489,12 @@ func TestEveryDecisionOfTheEngineIsInAStory(t *testing.T) {
 
 func engineFiles(t *testing.T) []*ast.File {
 	t.Helper()
-	names, err := filepath.Glob("../internal/engine/*.go")
+	names, err := filepath.Glob("../internal/steps/engine/*.go")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var out []*ast.File
-	for _, name := range append(names, "../internal/stage/facts.go") {
+	for _, name := range append(names, "../internal/steps/stage/facts.go") {
 		if strings.HasSuffix(name, "_test.go") {
 			continue
 		}

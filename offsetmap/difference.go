@@ -9,7 +9,7 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 )
 
 // difference returns the first place where the file differs from its decoded and re-encoded

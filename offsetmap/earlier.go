@@ -3,7 +3,7 @@ package offsetmap
 import (
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 )
 
 // An EarlierPlan identifies a plan that was started before on the same connector, and gives

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/flinkmm2/flinkmm2/internal/checkid"
-	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
 )
 
 // Severity says what a finding means for the migration.

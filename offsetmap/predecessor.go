@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
 )
 
 // A Predecessor is the previous replicator of the topics, if that was not a Flink job.

@@ -9,8 +9,8 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/memory"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/internal/files/memory"
+	"github.com/flinkmm2/flinkmm2/internal/files/userfile"
 )
 
 // maxPlan limits how much ReadPlan reads into memory. A plan has about 500 bytes per

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/checkid"
-	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
 )
 
 // A Reverse is the rollback offset of one partition: the offset at which Flink must

@@ -1,8 +1,8 @@
 package offsetmap
 
 import (
-	"github.com/flinkmm2/flinkmm2/internal/checkid"
-	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
 )
 
 // Row is the decision for one partition: what was found and what will be

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
 )
 
 // A Standstill holds the offsets from which a stopped connector will resume the topics that

@@ -103,7 +103,7 @@ func text(e ast.Expr) string {
 // constants returns the ids of package checkid by the names of their constants.
 func constants(t *testing.T) map[string]string {
 	t.Helper()
-	raw, err := os.ReadFile("../internal/checkid/checkid.go")
+	raw, err := os.ReadFile("../internal/checks/checkid/checkid.go")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -138,7 +138,7 @@ func later(t *testing.T) map[string]bool {
 // productFiles returns the module's Go files, without tests, their support, and package checkid.
 func productFiles(t *testing.T) []string {
 	t.Helper()
-	other := regexp.MustCompile(`^\.\./(internal/(testing|checkid)|examples)/|test/[^/]*$`)
+	other := regexp.MustCompile(`^\.\./(internal/(testing|checks/checkid)|examples)/|test/[^/]*$`)
 	return slices.DeleteFunc(sourceFiles(t, ".."), other.MatchString)
 }
 
@@ -151,7 +151,7 @@ func TestEveryCheckHasAConstantAnEntryAndAJudge(t *testing.T) {
 			t.Errorf("checkid.%s: name the constant after its id %s", name, id)
 		}
 		if _, ok := preflight.Explain(id); !ok {
-			t.Errorf("%s has no entry: add one to internal/catalog/%s.txt", id, path.Dir(id))
+			t.Errorf("%s has no entry: add one to internal/checks/catalog/%s.txt", id, path.Dir(id))
 		}
 	}
 	// The steps after planning and the rules of offsetmap report their findings without a judge.
@@ -162,7 +162,7 @@ func TestEveryCheckHasAConstantAnEntryAndAJudge(t *testing.T) {
 	for _, c := range preflight.Checks() {
 		switch {
 		case nameOf[c.ID] == "":
-			t.Errorf("%s has no constant: add one to internal/checkid/checkid.go", c.ID)
+			t.Errorf("%s has no constant: add one to internal/checks/checkid/checkid.go", c.ID)
 		case c.Judge == nil && !reported[c.ID]:
 			t.Errorf("nothing reports %s: add checkid.%s and its function to the table in preflight/check_%s*.go, "+
 				"and a new table to builtIn in preflight/catalog.go", c.ID, nameOf[c.ID], path.Dir(c.ID))
@@ -209,7 +209,7 @@ func TestEveryCheckIsNamedByItsConstant(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, m := range literal.FindAllSubmatch(raw, -1) {
-			t.Errorf("%s: use a constant of internal/checkid in place of %s", file, m[1])
+			t.Errorf("%s: use a constant of internal/checks/checkid in place of %s", file, m[1])
 		}
 	}
 }
@@ -385,7 +385,7 @@ const (
 // untriggerable lists the ids that no caller or broker can trigger, with the tests that cover what
 // they guard against.
 var untriggerable = map[string]string{
-	"engine/goal": "internal/engine.TestUnknownGoal", // the steps pass their own goals
+	"engine/goal": "internal/steps/engine.TestUnknownGoal", // the steps pass their own goals
 }
 
 func TestEveryIDOfTheStepsHasATestThatFiresAndOneThatPasses(t *testing.T) {
@@ -498,7 +498,7 @@ var declaredIn = struct {
 func TestATestOfStructsMadeByHandHasNoSource(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]bool{
-		"offsetmap.TestReverse": false, "internal/engine.TestUnknownGoal": false, "preflight.TestATestOfStructsMadeByHandHasNoSource": false,
+		"offsetmap.TestReverse": false, "internal/steps/engine.TestUnknownGoal": false, "preflight.TestATestOfStructsMadeByHandHasNoSource": false,
 		beforeStart: true, "preflight.TestEveryCheckFiresAndPasses": true,
 	} {
 		if got := hasSource(t, name); got != want {

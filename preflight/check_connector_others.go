@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/checkid"
-	"github.com/flinkmm2/flinkmm2/internal/collect"
-	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
+	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/checks/sharing"
+	"github.com/flinkmm2/flinkmm2/internal/files/userfile"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
-	"github.com/flinkmm2/flinkmm2/internal/sharing"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
 )
 
 // otherConnectorChecks cover the other connectors on the same workers.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
 )
 
 // growthOver is the period over which a log's growth is measured with the time index.

@@ -3,7 +3,7 @@ package preflight
 import (
 	"context"
 
-	"github.com/flinkmm2/flinkmm2/internal/delivery"
+	"github.com/flinkmm2/flinkmm2/internal/sample/delivery"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 

@@ -3,8 +3,8 @@ package preflight
 import (
 	"errors"
 
+	"github.com/flinkmm2/flinkmm2/internal/checks/remedy"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/remedy"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 

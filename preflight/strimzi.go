@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/remedy"
+	"github.com/flinkmm2/flinkmm2/internal/checks/remedy"
 )
 
 // These are the kinds of resource with which Strimzi runs a Connect cluster.

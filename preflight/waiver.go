@@ -7,8 +7,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/flinkmm2/flinkmm2/internal/checkid"
-	"github.com/flinkmm2/flinkmm2/internal/remedy"
+	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/checks/remedy"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 

@@ -168,7 +168,7 @@ func TestTheFirstPageOfManyPartitionsIsSmall(t *testing.T) {
 // backgrounds, in the light and dark themes.
 func TestColoursCanBeRead(t *testing.T) {
 	t.Parallel()
-	css, err := os.ReadFile("../internal/tables/page.css")
+	css, err := os.ReadFile("../internal/text/tables/page.css")
 	if err != nil {
 		t.Fatal(err)
 	}

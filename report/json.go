@@ -5,8 +5,8 @@ import (
 	_ "embed"
 	"io"
 
-	"github.com/flinkmm2/flinkmm2/internal/escape"
-	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/files/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/text/escape"
 )
 
 //go:embed schema.json

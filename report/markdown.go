@@ -9,8 +9,8 @@ import (
 	"sync"
 	"text/template"
 
-	"github.com/flinkmm2/flinkmm2/internal/escape"
-	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/base/program"
+	"github.com/flinkmm2/flinkmm2/internal/text/escape"
 )
 
 //go:embed page.md.tmpl

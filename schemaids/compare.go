@@ -16,8 +16,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sr"
 
-	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
 )
 
 // Registry is a schema registry. *sr.Client satisfies it.

@@ -12,7 +12,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/internal/files/userfile"
 )
 
 // hadoopConf holds the properties of core-site.xml and hdfs-site.xml, and the flink.hadoop.* keys

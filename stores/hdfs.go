@@ -17,9 +17,9 @@ import (
 
 	"github.com/colinmarc/hdfs/v2"
 
-	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
-	"github.com/flinkmm2/flinkmm2/internal/krb5"
-	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/auth/krb5"
+	"github.com/flinkmm2/flinkmm2/internal/base/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/base/program"
 )
 
 // hdfsCluster reads and writes one HDFS with the protocols of its NameNodes and DataNodes. It chooses the

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/krb5"
+	"github.com/flinkmm2/flinkmm2/internal/auth/krb5"
 )
 
 const keyNameNodePrincipal = "dfs.namenode.kerberos.principal"

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
-	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/files/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"github.com/flinkmm2/flinkmm2/internal/awscreds"
+	"github.com/flinkmm2/flinkmm2/internal/auth/awscreds"
 )
 
 // awsService describes Amazon S3, or the store that the AWS settings point to.

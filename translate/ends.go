@@ -1,6 +1,6 @@
 package translate
 
-import "github.com/flinkmm2/flinkmm2/internal/collect"
+import "github.com/flinkmm2/flinkmm2/internal/base/collect"
 
 // Earlier recordings give the target's end offset at a time when a record did not exist yet.
 // This replaces the time index if the target sets its own timestamps or a timestamp is unusual.

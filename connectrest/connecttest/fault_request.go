@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/base/ctxtime"
 )
 
 // LoseAnswer executes the request and then closes the connection without a response,

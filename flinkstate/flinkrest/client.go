@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/flink/yarn"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
-	"github.com/flinkmm2/flinkmm2/internal/yarn"
 )
 
 // A Client sends requests to one JobManager or history server. It is safe for

@@ -9,9 +9,9 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/flink/yarn"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
-	"github.com/flinkmm2/flinkmm2/internal/yarn"
 )
 
 // Sentinel errors for [errors.Is].

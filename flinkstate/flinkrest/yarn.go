@@ -6,7 +6,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/yarn"
+	"github.com/flinkmm2/flinkmm2/internal/flink/yarn"
 )
 
 // YARNApplications returns the sorted ids of the running Flink applications, if the client's URL is that of a

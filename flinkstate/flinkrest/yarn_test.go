@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/yarn"
+	"github.com/flinkmm2/flinkmm2/internal/flink/yarn"
 )
 
 const application = "application_1700000000000_0007"

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/compare"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
-	"github.com/flinkmm2/flinkmm2/internal/tables"
+	"github.com/flinkmm2/flinkmm2/internal/text/escape"
+	"github.com/flinkmm2/flinkmm2/internal/text/tables"
 )
 
 // suggestTranslation prints the command that plans new offsets for the groups that need them.

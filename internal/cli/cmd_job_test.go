@@ -4,10 +4,10 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/flinkmm2/flinkmm2/internal/chart"
+	"github.com/flinkmm2/flinkmm2/internal/checks/remedy"
+	"github.com/flinkmm2/flinkmm2/internal/cli/chart"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/remedy"
 )
 
 func TestReader_NamesTheValuesOfTheChart(t *testing.T) {

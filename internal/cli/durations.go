@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/flinkmm2/flinkmm2/internal/usertime"
+	"github.com/flinkmm2/flinkmm2/internal/text/usertime"
 )
 
 // acceptDays lets every duration flag of a command and its subcommands take days.

@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/memory"
-	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/base/program"
+	"github.com/flinkmm2/flinkmm2/internal/files/memory"
 )
 
 // collectAt is the default GOGC. Collecting less often saves a sixth of the time of a short

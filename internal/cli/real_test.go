@@ -23,8 +23,8 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
+	"github.com/flinkmm2/flinkmm2/internal/text/escape"
 )
 
 var showTranscript = flag.Bool("transcript", false, "print the newcomer's migration as it runs")

@@ -7,8 +7,8 @@ import (
 	"log/slog"
 	"os"
 
+	"github.com/flinkmm2/flinkmm2/internal/base/program"
 	"github.com/flinkmm2/flinkmm2/internal/config"
-	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/kube/kubeclient"
 	"github.com/flinkmm2/flinkmm2/migration"

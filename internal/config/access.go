@@ -13,7 +13,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
-	"github.com/flinkmm2/flinkmm2/internal/credfile"
+	"github.com/flinkmm2/flinkmm2/internal/auth/credfile"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
+	"github.com/flinkmm2/flinkmm2/internal/config/strictyaml"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
-	"github.com/flinkmm2/flinkmm2/internal/statetopic"
-	"github.com/flinkmm2/flinkmm2/internal/usertime"
+	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/text/usertime"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 

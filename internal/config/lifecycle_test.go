@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 )
 
 // connectorOnly is a file without a job. It ends inside the connector section.

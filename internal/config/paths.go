@@ -8,8 +8,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/localfs"
-	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/files/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/steps/statedir"
 )
 
 var (

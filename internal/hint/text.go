@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/text/escape"
 )
 
 // A Text is a format with references, and its arguments. The zero Text is empty.

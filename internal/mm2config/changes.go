@@ -5,7 +5,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 )
 
 // ChangedKeys returns the keys that have different values or are set in only one config, sorted.

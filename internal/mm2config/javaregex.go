@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/internal/files/userfile"
 )
 
 // JavaList is a LIST setting of Java regexes as MirrorMaker 2 uses it

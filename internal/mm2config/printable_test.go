@@ -3,7 +3,7 @@ package mm2config
 import (
 	"testing"
 
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/internal/files/userfile"
 )
 
 // printableOf returns the setting in line 3 of a file whose line 2 is a secret setting.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/flinkmm2/flinkmm2/internal/collect"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
+	"github.com/flinkmm2/flinkmm2/internal/files/userfile"
 )
 
 // Key is one key of MirrorSourceConnector's ConfigDef, including the keys that the Connect

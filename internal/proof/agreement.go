@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/parallel"
+	"github.com/flinkmm2/flinkmm2/internal/base/parallel"
 )
 
 // Once the latest values have proven a partition, its mark moves to a source record and its copy. The next run then compares

@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/flinkmm2/flinkmm2/internal/jsoneq"
+	"github.com/flinkmm2/flinkmm2/internal/proof/jsoneq"
 )
 
 // A Hasher hashes single parts of a record as a [Digester] does. It is for callers that search

@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 

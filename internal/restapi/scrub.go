@@ -12,7 +12,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/internal/files/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/base/ctxtime"
 )
 
 // Transport returns a clone of [http.DefaultTransport] with the TLS configuration c, or

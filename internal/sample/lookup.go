@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/peek"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread/peek"
 )
 
 // This file finds the originals of target records whose producer is not known.

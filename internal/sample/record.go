@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/flinkmm2/flinkmm2/internal/jsoneq"
-	"github.com/flinkmm2/flinkmm2/internal/peek"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread/peek"
+	"github.com/flinkmm2/flinkmm2/internal/proof/jsoneq"
 )
 
 // Parts is a set of the parts in which a copy can differ from its original.

@@ -3,7 +3,7 @@ package service
 import (
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 )
 
 // This file looks after the topics that an update has added, and that a rollback therefore does not return to the old job.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
-	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 )
 
 // IsManaged reports whether the files govern the connector. A connector that has tasks is past its cutover, even if

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
-	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 )
 
 // startedTopic returns a topic whose partition 0 is copied from source offset 100 and target offset 40.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 )
 
 // This file loads and saves the progress.

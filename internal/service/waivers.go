@@ -3,7 +3,7 @@ package service
 import (
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/sharing"
+	"github.com/flinkmm2/flinkmm2/internal/checks/sharing"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
-	"github.com/flinkmm2/flinkmm2/internal/shadow"
+	"github.com/flinkmm2/flinkmm2/internal/session/shadow"
 )
 
 func TestRequiredACLs_ReadsAFlagAsKafkaDoes(t *testing.T) {

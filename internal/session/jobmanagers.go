@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
-	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
+	"github.com/flinkmm2/flinkmm2/internal/base/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/config"
-	"github.com/flinkmm2/flinkmm2/internal/parallel"
-	"github.com/flinkmm2/flinkmm2/internal/yarn"
+	"github.com/flinkmm2/flinkmm2/internal/flink/yarn"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 

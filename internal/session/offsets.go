@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/steps/history"
 )
 
 // StoredOffsets returns the offsets that Connect stores for the connector's source.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
-	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/text/escape"
 )
 
 // ResumeCommand returns the kubectl command that runs the suspended job again from a savepoint, or

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/collect"
-	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
-	"github.com/flinkmm2/flinkmm2/internal/memory"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
+	"github.com/flinkmm2/flinkmm2/internal/files/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/files/memory"
+	"github.com/flinkmm2/flinkmm2/internal/files/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/consumers"
-	"github.com/flinkmm2/flinkmm2/internal/engine"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/steps/engine"
+	"github.com/flinkmm2/flinkmm2/internal/text/escape"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 

@@ -9,7 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/files/localfs"
 )
 
 // File is a [Locker] for processes that share a directory. It uses a file lock (flock),

@@ -9,7 +9,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/flinkmm2/flinkmm2/compare"
-	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/base/ctxtime"
 )
 
 // Comparison holds the metrics of [compare.Run] or [compare.Follow]. It is safe for concurrent use.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 )
 
 // takeOver records a topic that another connector has left behind as if this one had removed it, and reports whether it has.

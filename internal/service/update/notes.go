@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/collect"
-	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
+	"github.com/flinkmm2/flinkmm2/internal/checks/sharing"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
-	"github.com/flinkmm2/flinkmm2/internal/sharing"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
 )
 
 // This file tells the approver of an update which records it leaves uncopied, or copies twice.

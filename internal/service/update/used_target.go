@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/checks/sharing"
 	"github.com/flinkmm2/flinkmm2/internal/sample"
 	"github.com/flinkmm2/flinkmm2/internal/service"
-	"github.com/flinkmm2/flinkmm2/internal/sharing"
-	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 

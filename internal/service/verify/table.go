@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
-	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
 )
 
 // This file compares the whole table of a compacted partition after it was damaged.

@@ -19,45 +19,45 @@ const (
 // layers lists the library from the top. A package may import only packages of later
 // lines. Programs and test support are above all of them.
 var layers = []string{
-	"internal/chart",
+	"internal/cli/chart",
 	"workspace",
 	"internal/session",
-	"internal/config internal/shadow kube/kubeclient",
+	"internal/config internal/session/shadow kube/kubeclient",
 	"drill report telemetry/otelobserver telemetry/prommetrics telemetry/promobserver telemetry/slogobserver migration/evidence diagnose",
-	"internal/tables telemetry/internal/series",
+	"internal/text/tables telemetry/internal/series",
 	"compare",
 	"migration delay loops schemaids translate",
-	"internal/answers",
+	"internal/service/answers",
 	"internal/service/update",
 	"internal/service/judge",
 	"internal/service/verify",
 	"internal/service/lag",
 	"internal/service",
-	"internal/statetopic",
+	"internal/service/statetopic",
 	"internal/service/ledger",
 	"kube/flinkoperator kube/strimzi",
-	"kube internal/stage internal/statedir internal/sharedlock",
-	"migration/lock internal/history flow",
+	"kube internal/steps/stage internal/steps/statedir internal/steps/sharedlock",
+	"migration/lock internal/steps/history flow",
 	"assess migration/journal preflight",
 	"preflight/internal/acl preflight/internal/lint preflight/internal/probe",
 	"predecessor stores clientprops connectrest/connecttest flinkstate/flinkrest/flinktest",
-	"internal/capacity internal/cause internal/delivery",
-	"internal/readers internal/sample",
-	"internal/remedy internal/krb5 internal/peek",
-	"internal/consumers internal/jobgraph",
-	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/engine",
-	"internal/catalog internal/kafkaread internal/restapi internal/mm2config internal/savepointdir internal/yarn",
-	"internal/sharing",
-	"offsetmap internal/awscreds internal/credfile internal/ctxtime internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/parallel internal/program internal/strictyaml",
-	"advice internal/outcome",
+	"internal/capacity internal/sample/cause internal/sample/delivery",
+	"internal/consumers/readers internal/sample",
+	"internal/checks/remedy internal/auth/krb5 internal/kafkaread/peek",
+	"internal/consumers internal/flink/jobgraph",
+	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/steps/engine",
+	"internal/checks/catalog internal/kafkaread internal/restapi internal/mm2config internal/flink/savepointdir internal/flink/yarn",
+	"internal/checks/sharing",
+	"offsetmap internal/auth/awscreds internal/auth/credfile internal/base/ctxtime internal/auth/jaas internal/proof/jsoneq internal/files/jsonfile internal/files/localfs internal/base/parallel internal/base/program internal/config/strictyaml",
+	"advice internal/hint/outcome",
 	"internal/hint",
-	"internal/collect internal/english internal/escape internal/userfile internal/usertime",
-	"internal/checkid internal/memory",
+	"internal/base/collect internal/text/english internal/text/escape internal/files/userfile internal/text/usertime",
+	"internal/checks/checkid internal/files/memory",
 }
 
 // Adapters exist to wrap other modules. The rest of the library imports only coreModules.
 var (
-	adapters    = []string{"clientprops", "internal/awscreds", "internal/chart", "internal/config", "internal/krb5", "internal/session", "internal/strictyaml", "kube/kubeclient", "stores", "telemetry/otelobserver", "telemetry/prommetrics", "telemetry/promobserver", "workspace"}
+	adapters    = []string{"clientprops", "internal/auth/awscreds", "internal/cli/chart", "internal/config", "internal/auth/krb5", "internal/session", "internal/config/strictyaml", "kube/kubeclient", "stores", "telemetry/otelobserver", "telemetry/prommetrics", "telemetry/promobserver", "workspace"}
 	coreModules = []string{"github.com/twmb/franz-go", "github.com/hashicorp/go-retryablehttp", "github.com/klauspost/compress", "github.com/pierrec/lz4"}
 )
 
@@ -86,7 +86,7 @@ func TestImportsPointOneWay(t *testing.T) {
 	for _, line := range goList(t, "-f", `{{.ImportPath}} {{join .Imports " "}}`, "./...") {
 		paths := strings.Fields(line)
 		name, below := strings.CutPrefix(paths[0], module+"/")
-		if !below || under(name, "cmd", "examples", "flow/flowtest", "workspace/workspacetest", "internal/cli", "internal/testing") {
+		if !below || layerOf(name) < 0 && under(name, "cmd", "examples", "flow/flowtest", "workspace/workspacetest", "internal/cli", "internal/testing") {
 			continue
 		}
 		if layerOf(name) < 0 {

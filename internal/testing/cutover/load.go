@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/base/ctxtime"
 )
 
 // load is a producer that never pauses.

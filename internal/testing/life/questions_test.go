@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/chart"
+	"github.com/flinkmm2/flinkmm2/internal/cli/chart"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/telemetry/prommetrics"

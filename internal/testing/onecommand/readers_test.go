@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
-	"github.com/flinkmm2/flinkmm2/internal/readers"
+	"github.com/flinkmm2/flinkmm2/internal/consumers/readers"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 

@@ -6,9 +6,9 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/jaas"
+	"github.com/flinkmm2/flinkmm2/internal/auth/jaas"
+	"github.com/flinkmm2/flinkmm2/internal/files/userfile"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/files/userfile"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
 // RunsCheckpoints reports whether a config makes a MirrorCheckpointConnector translate offsets.

@@ -1,7 +1,7 @@
 package lint
 
 import (
-	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
