@@ -91,3 +91,6 @@
 // the target yet, or if its offsets cannot be read. Unread records that the source has deleted are not
 // counted. A group that the brokers hide from the login, for lack of the Describe ACL, is not checked.
 package compare
+
+// For maintainers: internal/proof does the comparison, and excuses no deleted record. Instead, this package starts each
+// partition after the records that need no copy (retention.go), and remembers the faults of earlier rounds (earlier.go).

@@ -155,3 +155,18 @@
 //   - Shorten [WithObservationWindow]. By default MakePlan watches for other writers for 5
 //     seconds.
 package migration
+
+// For maintainers:
+//
+//   - reconcile.go has the loop of every step. Each write is journaled before and after it happens. Ask history.View
+//     what has happened; only code that lists or audits every entry reads the entries themselves.
+//   - A cutover has four phases: check, try and create the connector, replace the job, and finish. ReplaceJob in
+//     cutover_phases.go shows the order of the pause. A cutover never changes the Migration.
+//   - A draft is judged by the checks of a plan, on the facts that the stop will produce (preflight/afterstop.go).
+//     The journal keeps the assessment's sample for the checks after the stop (assess.go).
+//   - To keep the pause short, a cutover reuses the slow checks, reads the last records ahead, and lets consecutive
+//     steps share one observation (pause.go).
+//   - leftovers.go clears what a rollback has left of added topics. The draft is checked as if that were done.
+//   - A cutover puts its connector in service, and a rollback takes it out (service.go). The proof of a plan is the
+//     service's comparison with the option Strict (watch_plan.go). Without WithService, the service's state is in memory.
+//   - If an operator owns the job or the connector, each change is a patch of its resource (operator.go, strimzi.go).

@@ -68,3 +68,5 @@
 //
 // WebHDFS with Kerberos (SPNEGO) is not supported: use a delegation token or a gateway.
 package stores
+
+// For maintainers: a new store implements the interface objects, and runs the shared cases of internal/testing/storetest.

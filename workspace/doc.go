@@ -70,3 +70,16 @@
 //
 // Package workspacetest runs all the servers of a migration in memory, so that you can test your tool.
 package workspace
+
+// For maintainers:
+//
+//   - A new operation belongs in this package, with a test on workspacetest.
+//   - Init runs the draft's checks too, and writes the waivers that they ask for (foresee.go).
+//   - A rehearsal is a cutover of a twin that copies into scratch topics (twin.go).
+//   - A Set calls each phase of the cutover for all its members, so their slow checks overlap, and only one job is
+//     paused at a time (set_cutover.go). The migrations of one job share one stop (siblings.go).
+//   - The rounds of a watch only read the status, with one request to each server for all migrations. Comparisons
+//     and updates run in the background, so that they do not delay the metrics (turns.go, upkeep.go).
+//   - A Job of the chart completes its values to a migration file (declaration.go). It records each request on the
+//     volume, so that a recreated Job repeats nothing (request.go), and waits for its turn (set_queue.go).
+//     The watching process completes the files in each round, and needs no volume (release.go).

@@ -1,5 +1,8 @@
 // Package cli defines the commands of the flinkmm2 program. It parses flags, asks, and prints
 // results and the next step. The work is done by package workspace and the packages below it.
+//
+// To add a command, write it in the cmd_*.go file of its group, and register it in app.go. Then add a script to
+// testdata/script, and run "make cli-docs". Rules belong in the library, and not in a command.
 package cli
 
 import (

@@ -14,6 +14,8 @@
 //
 // Only the format has references. Its arguments are never searched, so they may hold a user's text.
 // An argument that is a [Step], a [Field], a [File], a [Text] or an error is worded for the same reader.
+//
+// Attach advice where the cause is known, with [Fix] or [Next]. A [Sentinel] declares its exit status and its usual next step.
 package hint
 
 import (

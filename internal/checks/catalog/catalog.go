@@ -20,6 +20,18 @@
 //	go test ./preflight -run 'TestEveryCheck|TestTheChecksPage' -update
 //
 // which says what is still missing, and writes docs/checks.md.
+//
+// # Adding a check
+//
+//  1. Add its id to package checkid, and its description to AREA.txt in this directory.
+//  2. Add its function to a table of judges in preflight/check_AREA*.go, or in preflight/internal/lint for a config.
+//     Choose a table with Survey in its name if only Probe.Survey reads its facts. Collect new facts in preflight/probe*.go.
+//  3. Add a breakage to the area's test. It triggers the check, and returns its fix.
+//  4. If the check can block, decide in migration/halts.go whether it halts an approved cutover.
+//
+// This command then says what is missing, and writes docs/checks.md:
+//
+//	go test ./preflight -run 'TestEveryCheck|TestTheChecksPage' -update
 package catalog
 
 import (

@@ -3,6 +3,16 @@
 //
 // A release has two modes. With the value apply, the watching process owns the running connectors, and needs
 // no volume. Without it, the watching process only reads, and a Job applies each change after an approval.
+//
+// The watching process reads each commit from the API server (commits.go). It and the Jobs write the status ConfigMap,
+// each under its own keys.
+//
+// # Adding a value
+//
+// Add it to chart/values.yaml and values.schema.json. Helm's --reuse-values keeps the values of the earlier chart, so
+// the templates must work without the new value, and a released value must never be removed. Those values may also pin
+// an earlier image, so give the program a new input as an environment variable. If a change of the value must not create
+// the Jobs again, put it into the key jobs of migrations.yaml.
 package chart
 
 import (
