@@ -131,13 +131,13 @@ linters:
       - linters: [staticcheck]
         text: "SA1019: .* It only joins the packages of this module"
       # Programs own their process.
-      - path: ^(cmd|examples|internal/(cli|testing/(bench|tools)))/
+      - path: ^(cmd|examples|internal/(cli|testing/(bench|compat/genshim)))/
         linters: [forbidigo]
-      - path: ^(examples|internal/(cli|text/tables|testing/(bench|tools)))/
+      - path: ^(examples|internal/(cli|text/tables|testing/(bench|compat/genshim)))/
         linters: [errcheck]
         text: fmt.Fprint
       # Starting programs is what they are for.
-      - path: ^internal/testing/(lab|bench|tools|e2e)/
+      - path: ^internal/testing/(lab|bench|harness|e2e)/
         linters: [gosec]
         text: G(204|702|703)
 

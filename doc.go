@@ -43,4 +43,4 @@
 // working. Each name says what replaces it.
 package flinkmm2
 
-//go:generate go run ./internal/testing/tools/genshim
+//go:generate go run ./internal/testing/compat/genshim

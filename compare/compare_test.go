@@ -23,11 +23,11 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/compare"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
-	"github.com/flinkmm2/flinkmm2/internal/testing/testmain"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 func TestMain(m *testing.M) {
-	testmain.Setup(6)
+	harness.Setup(6)
 	goleak.VerifyTestMain(m)
 }
 

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/testing/norace"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // overloaded makes a worker's time grow faster than the body size, as when its heap fills up:
@@ -73,7 +73,7 @@ func TestVeryManyPartitionsAreWrittenInParts(t *testing.T) {
 	list := fieldList()
 	patiently := connectrest.WithRetry(connectrest.RetryPolicy{ReadBack: time.Minute}) // of its first read, which a busy machine slows, by the real clock
 	t.Run("one request is given up", func(t *testing.T) {
-		if norace.Elsewhere(t) {
+		if harness.RerunWithoutRace(t) {
 			return
 		}
 		s, c := newStoringWorker(t), newClock()
@@ -84,7 +84,7 @@ func TestVeryManyPartitionsAreWrittenInParts(t *testing.T) {
 		}
 	})
 	t.Run("parts of the default size take two minutes of the worker's time", func(t *testing.T) {
-		if norace.Elsewhere(t) {
+		if harness.RerunWithoutRace(t) {
 			return
 		}
 		s, c := newStoringWorker(t), newClock()
@@ -99,7 +99,7 @@ func TestVeryManyPartitionsAreWrittenInParts(t *testing.T) {
 		}
 	})
 	t.Run("part 7 of 20 fails", func(t *testing.T) {
-		if norace.Elsewhere(t) {
+		if harness.RerunWithoutRace(t) {
 			return
 		}
 		s, c := newStoringWorker(t), newClock()
@@ -160,7 +160,7 @@ func TestMemoryStaysBelowThreeTimesTheBody(t *testing.T) {
 		fmt.Printf("peak=%d\n", heapPeak(t, what, n))
 		return
 	}
-	exe := norace.Binary(t)
+	exe := harness.BinaryWithoutRace(t)
 	body := manyOffsets(n)
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)

@@ -15,6 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/diagnose"
 	"github.com/flinkmm2/flinkmm2/flow"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flowstage"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/loops"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -111,7 +112,7 @@ func (s *stage) stopAt(name string, offset int64) {
 	s.Helper()
 	s.b.Await(s, name, offset+1)
 	flowstage.Must(s, s.connect.Stop(s.Context(), name))
-	flowstage.Eventually(s, func() error {
+	harness.Eventually(s, func() error {
 		f := s.flows().Flows[0]
 		stored, err := f.Stored(s.Context())
 		if next, _ := stored[offsetmap.TopicPartition{Topic: name}].Next().Value(); err == nil && (next != offset+1 || len(f.Status.Tasks) > 0) {
@@ -157,7 +158,7 @@ func groups(s *stage) {
 	s.mirror("bills")
 	s.b.Await(s, "bills", 5)
 	commit := func(on flowstage.Site, group string) {
-		flowstage.Eventually(s, func() error {
+		harness.Eventually(s, func() error {
 			return on.Admin.CommitAllOffsets(s.Context(), group, kadm.OffsetsList{{Topic: "bills", At: 1, LeaderEpoch: -1}}.Offsets())
 		})
 	}
@@ -282,7 +283,7 @@ func stalled(s *stage) {
 	s.create(flowstage.Connector(s.b, s.a, "connector.class", "org.apache.kafka.connect.mirror.MirrorHeartbeatConnector", "heartbeats.topic.replication.factor", "1"), connectrest.StateRunning)
 	s.b.Create(s, "a.heartbeats") // on the broker that stays
 	node := s.jvm.StartNode(s, s.jvm.Target, nil)
-	flowstage.Eventually(s, func() error {
+	harness.Eventually(s, func() error {
 		_, err := s.b.Admin.CreateTopic(s.Context(), 1, 2, map[string]*string{"min.insync.replicas": new("2")}, "stock")
 		return err
 	})

@@ -16,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/diagnose"
 	"github.com/flinkmm2/flinkmm2/flow"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flowstage"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
@@ -81,7 +82,7 @@ func (s *stage) mirror(topic string, settings ...string) {
 
 func (s *stage) flows() (set flow.Set) {
 	s.Helper()
-	flowstage.Eventually(s, func() error {
+	harness.Eventually(s, func() error {
 		set = flow.Set{Clusters: []*flow.Cluster{s.a.Cluster, s.b.Cluster}}
 		if err := set.AddConnect(s.Context(), s.connect); err != nil || len(set.Unread) == 0 {
 			return err
@@ -107,7 +108,7 @@ func (s *stage) expect(o diagnose.Options, symptom diagnose.Symptom, verdict dia
 		}
 	}
 	var named string
-	flowstage.Eventually(s, func() (err error) {
+	harness.Eventually(s, func() (err error) {
 		if report, err = diagnose.Run(s.Context(), s.flows(), o); err != nil {
 			return err
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/drill"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flowstage"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/translate"
@@ -152,7 +153,7 @@ func (s *stage) checkpoints(site *drill.Site, from, to *cluster) {
 	flowstage.Must(s.T, err)
 	site.Acceptances = []offsetmap.Acceptance{{Check: "connector/checkpoint", Scope: "checkpoints", By: "li", Reason: "it syncs no group"}}
 	name := from.alias + ".checkpoints.internal"
-	flowstage.Until(s.T, "checkpoints", func() bool {
+	harness.Await(s.T, "checkpoints", func() bool {
 		ends, _ := to.admin.ListEndOffsets(s.Context(), name)
 		return ends[name][0].Offset > 0
 	})

@@ -19,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/drill"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flowstage"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 	"github.com/flinkmm2/flinkmm2/internal/testing/schematest"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -100,7 +101,7 @@ func newStage(t *testing.T, a, b *cluster, version string, window time.Duration)
 }
 
 func (s *stage) awaitRunning(site drill.Site) {
-	flowstage.Until(s.T, site.Connector+" runs", func() bool {
+	harness.Await(s.T, site.Connector+" to run", func() bool {
 		status, _ := site.Connect.Status(s.Context(), site.Connector)
 		return status.Connector.State == connectrest.StateRunning && len(status.Tasks) == 1 && status.Tasks[0].State == connectrest.StateRunning
 	})
@@ -147,7 +148,7 @@ func (s *stage) step(way drill.Way, digest string, accepted ...string) (report *
 	if way == drill.Rehearsal {
 		return d.Rehearse(s.Context(), c)
 	}
-	flowstage.Until(s.T, "calm workers", func() bool {
+	harness.Await(s.T, "calm workers", func() bool {
 		report, err = d.Switch(s.Context(), way, c)
 		return err == nil || !strings.Contains(err.Error(), "worker/rebalancing")
 	})

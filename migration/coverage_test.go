@@ -17,6 +17,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/schematest"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/evidence"
@@ -391,12 +392,10 @@ func TestAuditRequiresTheAddedPartitionsInTheJournal(t *testing.T) {
 }
 
 func (w *fixture) awaitTarget(tp offsetmap.TopicPartition, end int64) {
-	for w.Context().Err() == nil {
-		if ends, _ := w.target.admin.ListEndOffsets(w.Context(), tp.Topic); ends[tp.Topic][tp.Partition].Offset == end {
-			return
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
+	harness.Await(w, "the target's end offset", func() bool {
+		ends, _ := w.target.admin.ListEndOffsets(w.Context(), tp.Topic)
+		return ends[tp.Topic][tp.Partition].Offset == end
+	})
 }
 
 // expire deletes the records of a partition below an offset.

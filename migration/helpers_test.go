@@ -21,14 +21,14 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
-	"github.com/flinkmm2/flinkmm2/internal/testing/testmain"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 func TestMain(m *testing.M) {
-	testmain.Setup(24)
+	harness.Setup(24)
 	m.Run()
 }
 

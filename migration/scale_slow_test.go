@@ -24,7 +24,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
-	"github.com/flinkmm2/flinkmm2/internal/testing/norace"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -96,7 +96,7 @@ func TestAHundredThousandPartitionsFitInBoundedMemory(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("what memory a process has had is read from /proc")
 	}
-	if norace.Elsewhere(t) {
+	if harness.RerunWithoutRace(t) {
 		return
 	}
 	source, target := manySide(t, "the-source"), manySide(t, "the-target")
@@ -114,7 +114,7 @@ func TestAHundredThousandPartitionsFitInBoundedMemory(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), manyWithin)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, norace.Binary(t), "-test.run=^TestAHundredThousandPartitionsFitInBoundedMemory$", "-test.v", "-test.count=1")
+	cmd := exec.CommandContext(ctx, harness.BinaryWithoutRace(t), "-test.run=^TestAHundredThousandPartitionsFitInBoundedMemory$", "-test.v", "-test.count=1")
 	// Give the garbage collector the memory limit, as the container does.
 	cmd.Env = append(os.Environ(), manyEnv+"="+string(told), "GOGC=100", fmt.Sprintf("GOMEMLIMIT=%d", memoryLimit*3/4))
 	out, err := cmd.CombinedOutput()

@@ -16,6 +16,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -75,20 +76,15 @@ func (w *waves) request() migration.PlanRequest {
 // copied waits until partition 0 of a target topic has the given number of records.
 func (w *fixture) copied(topic string, n int64) {
 	w.Helper()
-	deadline := time.Now().Add(20 * time.Second)
-	for {
+	var end int64
+	harness.Await(w, "the copies of "+topic, func() bool {
 		ends, err := w.target.admin.ListEndOffsets(w.Context(), topic)
-		if err != nil {
-			w.Fatal(err)
-		}
-		at, _ := ends.Lookup(topic, 0)
-		switch {
-		case at.Offset == n:
-			return
-		case at.Offset > n || time.Now().After(deadline):
-			w.Fatalf("the target has %d records of %s, want %d", at.Offset, topic, n)
-		}
-		time.Sleep(20 * time.Millisecond)
+		w.must(err)
+		end = ends[topic][0].Offset
+		return end >= n
+	})
+	if end != n {
+		w.Fatalf("the target has %d records of %s, want %d", end, topic, n)
 	}
 }
 

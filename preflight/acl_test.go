@@ -1,10 +1,10 @@
 package preflight_test
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
@@ -95,13 +96,12 @@ func (l *lab) readsACLsAs(root, user *kgo.Client, prefix string) {
 		}
 		return wrong
 	}
-	wrong := agrees()
-	for deadline := time.Now().Add(30 * time.Second); wrong != "" && time.Now().Before(deadline); wrong = agrees() {
-		time.Sleep(50 * time.Millisecond)
-	}
-	if wrong != "" {
-		l.t.Errorf("%s", wrong)
-	}
+	harness.Eventually(l.t, func() error {
+		if wrong := agrees(); wrong != "" {
+			return errors.New(wrong)
+		}
+		return nil
+	})
 	if yes < 40 || no < 40 {
 		l.t.Errorf("%d rights and %d that are none: the ACLs show too little", yes, no)
 	}

@@ -20,6 +20,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -50,18 +51,13 @@ func (l *lab) run(n int64) (stop func()) {
 	l.t.Helper()
 	ctx := l.t.Context()
 	l.must(l.client.Resume(ctx, connector))
-	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(5 * time.Millisecond) {
+	harness.Await(l.t, "the copies", func() bool {
 		ends, err := kadm.NewClient(l.to).ListEndOffsets(ctx, "orders")
 		l.must(err)
 		first, _ := ends.Lookup("orders", 0)
 		second, _ := ends.Lookup("orders", 1)
-		if min(first.Offset, second.Offset) >= n {
-			break
-		}
-		if time.Now().After(deadline) {
-			l.t.Fatalf("the target never had %d records: %v", n, ends)
-		}
-	}
+		return min(first.Offset, second.Offset) >= n
+	})
 	return func() {
 		l.must(l.client.Stop(ctx, connector))
 		_, err := l.client.AwaitStopped(ctx, connector)

@@ -24,7 +24,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
-	"github.com/flinkmm2/flinkmm2/internal/testing/testmain"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -35,7 +35,7 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	testmain.Setup(16)
+	harness.Setup(16)
 	goleak.VerifyTestMain(m)
 }
 
@@ -463,11 +463,7 @@ func (c *fastClock) Sleep(ctx context.Context, d time.Duration) error {
 // change that has to reach the broker from the controller.
 func (l *lab) eventually(holds func() bool, what string) {
 	l.t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); !holds(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			l.t.Fatalf("never so: %s; %v", what, l.judge().Findings)
-		}
-	}
+	harness.Await(l.t, "this to hold: "+what, holds)
 }
 
 // deadBroker returns the address of a listener that closes every connection.

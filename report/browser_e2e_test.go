@@ -22,8 +22,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
-	"github.com/flinkmm2/flinkmm2/internal/testing/norace"
 	"github.com/flinkmm2/flinkmm2/report"
 )
 
@@ -205,7 +205,7 @@ const set = (id, event, value) => { const e = document.getElementById(id); e.val
 func TestAHundredThousandPartitionsAreSearchedInTheBrowser(t *testing.T) {
 	t.Parallel()
 	lab.Require(t, lab.Browser)
-	if norace.Elsewhere(t) {
+	if harness.RerunWithoutRace(t) {
 		return
 	}
 	got := runInPage(t, written(t, hundredThousand(t).WriteHTML), `

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/flinkmm2/flinkmm2/internal/testing/norace"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 func TestAHundredThousandPartitionsFitAPage(t *testing.T) {
 	t.Parallel()
-	if norace.Elsewhere(t) {
+	if harness.RerunWithoutRace(t) {
 		return
 	}
 	d := hundredThousand(t)

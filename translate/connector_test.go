@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flowstage"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -162,7 +163,7 @@ func (s *stage) compact(topic string, sides ...cluster) {
 	s.source.produce(topic, []byte("600"), []byte("600"))
 	s.source.produce(topic, []byte("601"), []byte("601"))
 	for _, c := range sides {
-		flowstage.Until(s.T, "compaction of "+topic, func() bool {
+		harness.Await(s.T, "compaction of "+topic, func() bool {
 			if c.fake != nil {
 				c.fake.Compact()
 			}
@@ -174,7 +175,7 @@ func (s *stage) compact(topic string, sides ...cluster) {
 
 // awaitSyncs waits until the last sync of each topic is at or beyond an offset of the target.
 func (s *stage) awaitSyncs(down int64, topics ...string) {
-	flowstage.Until(s.T, "offset syncs", func() bool {
+	harness.Await(s.T, "offset syncs", func() bool {
 		return !slices.ContainsFunc(s.record().body.Partitions, func(p partition) bool {
 			return slices.Contains(topics, p.Topic) && (len(p.Syncs) == 0 || p.Syncs[len(p.Syncs)-1].Down < down)
 		})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flowstage"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 const connector = "a-to-b"
@@ -113,7 +114,7 @@ func (c cluster) consume(topic string, from int64) (values []string) {
 }
 
 func (s *stage) awaitCopies(topic string, n int) {
-	flowstage.Until(s.T, "copies of "+topic, func() bool { return s.target.end(topic) >= int64(shift+n) })
+	harness.Await(s.T, "copies of "+topic, func() bool { return s.target.end(topic) >= int64(shift+n) })
 }
 
 func (s *stage) stop() {

@@ -9,10 +9,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/workspace"
 	"github.com/flinkmm2/flinkmm2/workspace/workspacetest"
 )
@@ -66,12 +66,10 @@ func TestCloseLeavesNoHTTPConnection(t *testing.T) {
 	w := f.open()
 	f.cutover(w, workspace.CutoverOptions{})
 	w.Close()
-	for end := time.Now().Add(5 * time.Second); d.open.Load() > 0 && time.Now().Before(end); {
-		time.Sleep(10 * time.Millisecond)
+	if d.opened.Load() == 0 {
+		t.Fatal("the workspace has not used the transport")
 	}
-	if opened, open := d.opened.Load(), d.open.Load(); opened == 0 || open > 0 {
-		t.Errorf("%d of %d connections are open, want none of several", open, opened)
-	}
+	harness.Await(t, "all connections to close", func() bool { return d.open.Load() <= 0 })
 }
 
 func TestKafkaOptionsReachTheClientsOfTheirCluster(t *testing.T) {

@@ -5,10 +5,10 @@ package workspace_test
 import (
 	"testing"
 
-	"github.com/flinkmm2/flinkmm2/internal/testing/testmain"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 func TestMain(m *testing.M) {
-	testmain.Setup(20)
+	harness.Setup(20)
 	m.Run()
 }

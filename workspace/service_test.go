@@ -28,6 +28,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -123,20 +124,20 @@ func (s *service) resumeByHand() {
 }
 
 // expect returns the status once it has the stage, and requires its exit status and its next command.
-func (s *service) expect(stage migration.Stage, exit int, next string) *migration.Status {
+func (s *service) expect(stage migration.Stage, exit int, next string) (status *migration.Status) {
 	s.t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+	harness.Waiter{Patience: time.Minute}.Eventually(s.t, func() (err error) {
 		w := s.open()
-		status, err := w.Status(s.t.Context())
+		status, err = w.Status(s.t.Context())
 		w.Close()
 		s.must(err)
-		if status.Stage == stage && migration.ExitStatus(status.Err()) == exit && strings.Join(status.Next.Command, " ") == next {
-			return status
+		got := migration.ExitStatus(status.Err())
+		if status.Stage == stage && got == exit && strings.Join(status.Next.Command, " ") == next {
+			return nil
 		}
-		if time.Now().After(deadline) {
-			s.t.Fatalf("got the stage %s, %v and %q; want %s, status %d and %q: %q", status.Stage, status.Err(), status.Next.Command, stage, exit, next, status.Why)
-		}
-	}
+		return fmt.Errorf("got the stage %s, status %d and %q; want %s, status %d and %q: %q", status.Stage, got, status.Next.Command, stage, exit, next, status.Why)
+	})
+	return status
 }
 
 // approve runs the dry run with the options, and then its approval. It returns both results.

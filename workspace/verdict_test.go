@@ -18,8 +18,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
-	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/workspace"
@@ -100,14 +101,12 @@ func (s *service) client(c *kfake.Cluster) *kgo.Client {
 
 // truncate removes the records of partition 0 of the orders from an offset on, by an unclean leader election.
 func (s *service) truncate(c *kfake.Cluster, offset int64) {
-	_, err := unclean.Elect(s.t.Context(), c, s.client(c), "orders", 0, offset)
+	_, err := fakekafka.ElectUncleanly(s.t.Context(), c, s.client(c), "orders", 0, offset)
 	s.must(err)
 }
 
 func (s *service) awaitTargetEnd(end int64) {
-	for s.Target.PartitionInfo("orders", 0).HighWatermark < end {
-		time.Sleep(10 * time.Millisecond)
-	}
+	harness.Await(s.t, "the copies", func() bool { return s.Target.PartitionInfo("orders", 0).HighWatermark >= end })
 }
 
 // wantRepairFrom approves a repair, and requires that it begins at an offset and leaves no gap.

@@ -12,8 +12,8 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
-	"github.com/flinkmm2/flinkmm2/internal/testing/testmain"
 )
 
 // The conformance suite is one table of cases that knows only base URLs and two
@@ -24,7 +24,7 @@ import (
 var realWorkers = lab.Shared{Options: lab.Options{OffsetFlushInterval: time.Second}}
 
 func TestMain(m *testing.M) {
-	testmain.Setup(6)
+	harness.Setup(6)
 	goleak.VerifyTestMain(realWorkers.Main(m))
 }
 

@@ -23,6 +23,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 const (
@@ -298,20 +299,15 @@ func (s *stage) awaitStates(t testing.TB, name, want string) {
 	})
 }
 
-// await polls until done, within the bound, and returns the last thing seen.
+// await waits until done reports true. A failure shows what it saw last.
 func await(t testing.TB, what string, done func() (seen any, ok bool)) {
 	t.Helper()
-	deadline := time.Now().Add(within)
-	for {
-		seen, ok := done()
-		if ok {
-			return
+	harness.Eventually(t, func() error {
+		if seen, ok := done(); !ok {
+			return fmt.Errorf("still waiting for %s, last seen: %+v", what, seen)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("waited %s for %s, last seen: %+v", within, what, seen)
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
+		return nil
+	})
 }
 
 // entry is one entry of the offsets API.

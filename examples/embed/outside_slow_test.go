@@ -19,6 +19,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/workspace/workspacetest"
 )
 
@@ -29,8 +30,7 @@ const module = "github.com/flinkmm2/flinkmm2"
 // pause, and one of them continues. Both run with their default settings.
 func TestAKilledCutoverContinues(t *testing.T) {
 	t.Parallel()
-	program := filepath.Join(t.TempDir(), "flinkmm2")
-	execute(t, ".", "go", "build", "-o", program, module+"/cmd/flinkmm2")
+	program := harness.Program(t)
 
 	for _, c := range []struct {
 		name          string
@@ -167,9 +167,7 @@ func (r *trial) killDuringStop(argv []string) {
 	release := flink.HoldStops()
 	r.killWhen(argv, func() bool { return len(flink.Stops()) > 0 })
 	release()
-	for deadline := time.Now().Add(time.Minute); flink.Running() && time.Now().Before(deadline); {
-		time.Sleep(5 * time.Millisecond)
-	}
+	harness.Await(r, "the job to stop", func() bool { return !flink.Running() })
 }
 
 // killDuringWrite kills the cutover while it waits for the response to its write of the offsets.

@@ -27,6 +27,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/delay"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flowstage"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/schematest"
 )
 
@@ -103,7 +104,7 @@ func TestFlowsDelayAndDiagnosis(t *testing.T) {
 	s.want("diagnose --window 1ms -o json", 3, `"kind": "Diagnosis"`)
 	_, err := s.east.Admin.DeleteRecords(t.Context(), kadm.OffsetsList{{Topic: "orders", At: 2}}.Offsets())
 	flowstage.Must(t, err)
-	flowstage.Eventually(t, func() error { // once the worker has stored its offset
+	harness.Eventually(t, func() error { // once the worker has stored its offset
 		if run(t.Context(), s.args("delay --window 0s"), io.Discard, io.Discard) == 0 {
 			return errors.New("an expired record passes")
 		}
@@ -152,7 +153,7 @@ func TestFlowsDelayAsMetrics(t *testing.T) {
 	}()
 	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	await := func(want string) (body []byte) {
-		flowstage.Eventually(t, func() error {
+		harness.Eventually(t, func() error {
 			told, _ := os.ReadFile(log.Name())
 			first, _, _ := strings.Cut(string(told), "\n")
 			answer, err := client.Get(strings.TrimPrefix(first, "metrics: "))

@@ -26,7 +26,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/base/program"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakeaws"
-	"github.com/flinkmm2/flinkmm2/internal/testing/testmain"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -38,7 +38,7 @@ var updateGolden = flag.Bool("update", false, "write the outputs that the script
 const theProgram = "runbook-itself"
 
 func TestMain(m *testing.M) {
-	testmain.Setup(8)
+	harness.Setup(8)
 	if strings.HasSuffix(os.Args[0], ".test") { // not when a script runs this binary as a program
 		fakeaws.Isolate()
 	}

@@ -17,14 +17,14 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
-	"github.com/flinkmm2/flinkmm2/internal/testing/testmain"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 var _ kafkaread.Admin = (*kadm.Client)(nil)
 
 func TestMain(m *testing.M) {
-	testmain.Setup(4)
+	harness.Setup(4)
 	goleak.VerifyTestMain(m)
 }
 

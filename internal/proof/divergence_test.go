@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 )
 
 // reportEpochEnd starts a new leader epoch, and makes the broker report an offset as the end of every earlier one.
@@ -24,7 +24,7 @@ func (b *brokers) reportEpochEnd(topic string, end int64) {
 // truncateAndWrite truncates partition 0 in an unclean election, and then writes records.
 func (b *brokers) truncateAndWrite(t *testing.T, offset int64, rs ...*kgo.Record) {
 	t.Helper()
-	if end, err := unclean.Elect(t.Context(), b.Cluster, b.client, rs[0].Topic, 0, offset); err != nil || end != offset {
+	if end, err := fakekafka.ElectUncleanly(t.Context(), b.Cluster, b.client, rs[0].Topic, 0, offset); err != nil || end != offset {
 		t.Fatalf("got the end offset %d and the error %v, want the end offset %d", end, err, offset)
 	}
 	connect(t, b.seed).write(t, copyOf(rs...)...)

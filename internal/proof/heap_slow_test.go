@@ -19,7 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/flinkmm2/flinkmm2/internal/testing/norace"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -45,7 +45,7 @@ func TestTheHeapDoesNotGrowWithWhatIsCompared(t *testing.T) {
 	if set := os.Getenv(heapOverEnv); set != "" {
 		over = set
 	}
-	exe := norace.Binary(t)
+	exe := harness.BinaryWithoutRace(t)
 	var first uint64
 	for n := range strings.SplitSeq(over, ",") {
 		cmd := exec.CommandContext(t.Context(), exe, "-test.run=^TestTheHeapDoesNotGrowWithWhatIsCompared$", "-test.count=1", "-test.timeout=0")

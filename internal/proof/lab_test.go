@@ -15,12 +15,12 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
-	"github.com/flinkmm2/flinkmm2/internal/testing/testmain"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 func TestMain(m *testing.M) {
-	testmain.Setup(4)
+	harness.Setup(4)
 	goleak.VerifyTestMain(m)
 }
 

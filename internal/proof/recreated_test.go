@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kversion"
 
-	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 )
 
 // The new source is longer than the old one, and the copier continues at its old offset.
@@ -93,7 +93,7 @@ func TestARunNoticesATruncationBelowItsStart(t *testing.T) {
 	o := c.proof(c.from(topic, 0, 10, 15, 0))
 	o.Partitions[0].ChecksMark = true
 	o.Partitions[0].StartEpochs.Source = new(c.source.PartitionInfo(topic, 0).Epoch)
-	if _, err := unclean.Elect(t.Context(), c.source.Cluster, c.source.client, topic, 0, 5); err != nil {
+	if _, err := fakekafka.ElectUncleanly(t.Context(), c.source.Cluster, c.source.client, topic, 0, 5); err != nil {
 		t.Fatal(err)
 	}
 	c.source.write(t, rs[10:]...)

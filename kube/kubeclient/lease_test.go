@@ -15,6 +15,7 @@ import (
 	"go.uber.org/goleak"
 	"k8s.io/client-go/rest"
 
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 )
 
@@ -237,17 +238,11 @@ func TestLeaseIsRenewedWhileAStepTakesLong(t *testing.T) {
 	s, l := leaseStage(t)
 	l.lasts = time.Second
 	held := acquired(t, l, "li")
-	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(10 * time.Millisecond) {
+	harness.Await(t, "two renewals", func() bool {
 		s.mu.Lock()
-		writes := s.writes
-		s.mu.Unlock()
-		if writes >= 3 {
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%d writes", writes)
-		}
-	}
+		defer s.mu.Unlock()
+		return s.writes >= 3
+	})
 	if err := held.Release(); err != nil {
 		t.Error(err)
 	}

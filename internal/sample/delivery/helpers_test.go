@@ -13,13 +13,13 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/sample/delivery"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
-	"github.com/flinkmm2/flinkmm2/internal/testing/testmain"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 func TestMain(m *testing.M) {
-	testmain.Setup(4)
+	harness.Setup(4)
 	goleak.VerifyTestMain(m)
 }
 

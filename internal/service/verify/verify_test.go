@@ -19,7 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
-	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 	"github.com/flinkmm2/flinkmm2/internal/testing/virtual"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -192,7 +192,7 @@ func TestRun_FindsATruncatedTarget(t *testing.T) {
 				}
 				w.wantProven(w.run(Options{}), 10)
 
-				end, err := unclean.Elect(w.T.Context(), w.Target.Cluster, w.Target.Client, orders.Topic, 0, 6)
+				end, err := fakekafka.ElectUncleanly(w.T.Context(), w.Target.Cluster, w.Target.Client, orders.Topic, 0, 6)
 				w.Must(err)
 				time.Sleep(6 * time.Second) // the clients find the new leader
 				w.Write(w.Source, 0, later)

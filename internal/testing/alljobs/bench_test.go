@@ -20,8 +20,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
-	"github.com/flinkmm2/flinkmm2/internal/testing/bench/stats"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
@@ -48,8 +48,8 @@ func BenchmarkAllJobs(b *testing.B) {
 	for i, j := range plainJobs("alone", 1+*trials) {
 		dir := filepath.Join(j.From, j.From)
 		took, pauses := m.cutOver(dir, []*job{j}, func() {
-			m.run(0, append([]string{"-f", filepath.Join(dir, "migration.yaml"), "init", "--flink", m.flink.proxy, "--job", j.id}, m.clusterFlags()...)...)
-			m.attest(filepath.Join(dir, "migration.yaml"))
+			m.Run(0, append([]string{"-f", filepath.Join(dir, "migration.yaml"), "init", "--flink", m.flink.proxy, "--job", j.id}, m.clusterFlags()...)...)
+			m.Attest(filepath.Join(dir, "migration.yaml"))
 		})
 		if i > 0 { // the first one warms up the servers
 			alone = append(alone, took)
@@ -66,10 +66,10 @@ func BenchmarkAllJobs(b *testing.B) {
 	jobs := plainJobs("real", *jobCount)
 	together, pauses := m.cutOver(directory, jobs, func() {
 		m.initAll(directory, m.flink.proxy)
-		m.attest(filepath.Join(directory, "shared.yaml"))
+		m.Attest(filepath.Join(directory, "shared.yaml"))
 	})
 	row := func(what string, one, many []float64) string {
-		return fmt.Sprintf("| %s | %s | %s | %.1f |", what, spread(one), spread(many), stats.Median(many)/stats.Median(one))
+		return fmt.Sprintf("| %s | %s | %s | %.1f |", what, spread(one), spread(many), harness.Median(many)/harness.Median(one))
 	}
 	table := []string{
 		"| | One | All | Ratio |", "|---|---|---|---:|",
@@ -91,7 +91,7 @@ func spread(seconds []float64) string {
 	if len(seconds) == 1 {
 		return fmt.Sprintf("%.2f s", seconds[0])
 	}
-	return fmt.Sprintf("%.2f s (%.2f to %.2f)", stats.Median(seconds), slices.Min(seconds), slices.Max(seconds))
+	return fmt.Sprintf("%.2f s (%.2f to %.2f)", harness.Median(seconds), slices.Min(seconds), slices.Max(seconds))
 }
 
 // A measurement is one run of the benchmark.
@@ -119,24 +119,24 @@ func (m *measurement) cutOver(dir string, jobs []*job, initialize func()) (took 
 	}
 	routes := routesOf(jobs...)
 	m.count(routes)
-	must(m.t, os.MkdirAll(filepath.Join(m.dir, dir), 0o700))
+	must(m.T, os.MkdirAll(filepath.Join(m.Dir, dir), 0o700))
 	initialize()
 
 	takeovers := m.observe(routes)
-	dryRun := m.run(0, "-f", dir, "cutover", "--dry-run")
-	cutover := m.run(0, "-f", dir, "cutover", "--by", "li", "--approve", m.digest(dryRun))
+	dryRun := m.Run(0, "-f", dir, "cutover", "--dry-run")
+	cutover := m.Run(0, "-f", dir, "cutover", "--by", "li", "--approve", m.Digest(dryRun))
 	first := takeovers()
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, j := range jobs {
 		pause := first[j.From].Sub(m.stops[j.id]).Seconds()
 		if pause <= 0 {
-			m.t.Fatalf("%s got no record from MirrorMaker 2 after the stop:\n%s%s", j.From, cutover.stdout, cutover.stderr)
+			m.T.Fatalf("%s got no record from MirrorMaker 2 after the stop:\n%s%s", j.From, cutover.Stdout, cutover.Stderr)
 		}
 		pauses = append(pauses, pause)
 	}
-	fmt.Printf("%s: dry run %.1f s, cutover %.1f s, pauses %.2f, %+v\n", dir, dryRun.took.Seconds(), cutover.took.Seconds(), pauses, m.count(routes))
-	return (dryRun.took + cutover.took).Seconds(), pauses
+	fmt.Printf("%s: dry run %.1f s, cutover %.1f s, pauses %.2f, %+v\n", dir, dryRun.Took.Seconds(), cutover.Took.Seconds(), pauses, m.count(routes))
+	return (dryRun.Took + cutover.Took).Seconds(), pauses
 }
 
 // observe notes when each target topic gets the first record of a second producer. The function
@@ -146,8 +146,8 @@ func (m *measurement) observe(routes []route) func() map[string]time.Time {
 	for _, r := range routes {
 		topics = append(topics, r.to)
 	}
-	c := client(m.t, m.Target, kgo.ConsumeTopics(topics...))
-	ctx, cancel := context.WithCancel(m.t.Context())
+	c := client(m.T, m.Target, kgo.ConsumeTopics(topics...))
+	ctx, cancel := context.WithCancel(m.T.Context())
 	first := map[string]time.Time{}
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -186,28 +186,28 @@ func (m *measurement) addInMemoryJobs(earlier []*job) {
 	m.prepare(interval, jobs...)
 	var urls []string
 	for _, j := range jobs {
-		cluster, err := flinktest.NewCluster(m.t.Context(), flinktest.Config{
-			Name: j.From, Source: []string{m.Source.Bootstrap}, Target: []string{m.Target.Bootstrap}, Topics: j.sources(), SavepointDir: m.t.TempDir(),
+		cluster, err := flinktest.NewCluster(m.T.Context(), flinktest.Config{
+			Name: j.From, Source: []string{m.Source.Bootstrap}, Target: []string{m.Target.Bootstrap}, Topics: j.sources(), SavepointDir: m.T.TempDir(),
 		})
-		must(m.t, err)
-		m.t.Cleanup(cluster.Close)
-		must(m.t, cluster.CatchUp(m.t.Context()))
+		must(m.T, err)
+		m.T.Cleanup(cluster.Close)
+		must(m.T, cluster.CatchUp(m.T.Context()))
 		urls = append(urls, cluster.URL)
 	}
 	initialized := m.initAll(directory, urls...)
-	dryRun := m.run(0, "-f", directory, "cutover", "--dry-run")
-	cutover := m.run(0, "-f", directory, "cutover", "--by", "li", "--approve", m.digest(dryRun))
+	dryRun := m.Run(0, "-f", directory, "cutover", "--dry-run")
+	cutover := m.Run(0, "-f", directory, "cutover", "--by", "li", "--approve", m.Digest(dryRun))
 	if running, err := m.runningConnectors(); err != nil || running != *migrationCount {
-		m.t.Fatalf("%d connectors run (%v), want %d:\n%s%s", running, err, *migrationCount, dryRun.stdout, dryRun.stderr)
+		m.T.Fatalf("%d connectors run (%v), want %d:\n%s%s", running, err, *migrationCount, dryRun.Stdout, dryRun.Stderr)
 	}
 	fmt.Printf("%d in-memory jobs in %.0f s: init %.1f s, dry run %.1f s, cutover %.1f s\n",
-		len(jobs), time.Since(began).Seconds(), initialized.took.Seconds(), dryRun.took.Seconds(), cutover.took.Seconds())
+		len(jobs), time.Since(began).Seconds(), initialized.Took.Seconds(), dryRun.Took.Seconds(), cutover.Took.Seconds())
 }
 
 // timeStatus returns the seconds of seven runs, after a warm-up.
 func (m *measurement) timeStatus(dir string) (seconds []float64) {
 	for range 8 {
-		seconds = append(seconds, m.run(0, "-f", dir, "status").took.Seconds())
+		seconds = append(seconds, m.Run(0, "-f", dir, "status").Took.Seconds())
 	}
 	return seconds[1:]
 }
@@ -223,12 +223,12 @@ func (m *measurement) watchMemory(migrations int) int {
 	watcher, address := m.watch(directory, 5*time.Second)
 	defer watcher.stop()
 	rounds := map[string]bool{}
-	await(m.t, "three rounds", func() bool {
+	await(m.T, "three rounds", func() bool {
 		time.Sleep(time.Second)
 		if !watcher.running() {
-			m.t.Fatal("the watching process has ended")
+			m.T.Fatal("the watching process has ended")
 		}
-		metrics, _ := call(m.t.Context(), http.MethodGet, "http://"+address+"/metrics")
+		metrics, _ := call(m.T.Context(), http.MethodGet, "http://"+address+"/metrics")
 		if round := lastRound.FindSubmatch(metrics); round != nil && strings.Count(string(metrics), "\nflinkmm2_proof_timestamp_seconds{") == migrations {
 			rounds[string(round[1])] = true
 		}
@@ -236,8 +236,8 @@ func (m *measurement) watchMemory(migrations int) int {
 	})
 	fmt.Printf("three rounds of watch took %.0f s\n", time.Since(began).Seconds())
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", watcher.pid))
-	must(m.t, err)
+	must(m.T, err)
 	kib, err := strconv.Atoi(string(peakMemory.FindSubmatch(status)[1]))
-	must(m.t, err)
+	must(m.T, err)
 	return kib >> 10
 }

@@ -53,7 +53,7 @@ func TestDamagedCopies(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			own := *s.stage
-			own.t = t
+			own.T = t
 			tt.run(&scenario{&operator{stage: &own, site: s}, t.Parallel, elections})
 		})
 	}
@@ -83,7 +83,7 @@ func (e *election) hold(o *operator, broker *lab.Broker, cluster *kadm.Client) {
 	o.electUncleanly(broker, cluster, e.topics, func() {
 		for i, topic := range e.topics {
 			e.writes[i](o)
-			o.run(0, "-f", fileOf(topic), "watch", "--within", "2m")
+			o.Run(0, "-f", fileOf(topic), "watch", "--within", "2m")
 		}
 	})
 }
@@ -103,15 +103,15 @@ func (o *scenario) loseState() {
 	const name = "orders"
 	o.startPlainCopy(name)
 	o.skipGap(name)
-	_, err := o.site.target.DeleteTopic(o.t.Context(), o.stateTopic())
-	must(o.t, err)
+	_, err := o.site.target.DeleteTopic(o.T.Context(), o.stateTopic())
+	must(o.T, err)
 	o.deleteState(name)
 	o.wantUnproven(name)
 
 	watcher := o.watchAt(o.site.metrics, directory, round, "--apply")
-	await(o.t, "the gap to be found again", func() bool {
+	await(o.T, "the gap to be found again", func() bool {
 		o.load.write(partitions, name) // a comparison of only the new records would succeed
-		return o.wantUnproven(name).exit == 7 || o.t.Failed()
+		return o.wantUnproven(name).exit == 7 || o.T.Failed()
 	})
 	watcher.stop()
 	o.wantWatch(name, 7)
@@ -128,11 +128,11 @@ func (o *scenario) hideTopic() {
 		o.load.write(backlog, topic)
 	}
 	const jaas = `org.apache.kafka.common.security.plain.PlainLoginModule required username=%q password=%q;`
-	o.write("source.properties", "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config="+fmt.Sprintf(jaas, "flinkmm2", password))
-	o.write("secrets", "login="+fmt.Sprintf(jaas, "mm2", password))
-	o.run(0, "-f", fileOf(name), "init", "--start", "earliest", "--name", name, "--topic-pattern", "audit.*",
-		"--source-bootstrap", o.Source.Login, "--source-properties", filepath.Join(o.dir, "source.properties"),
-		"--source-security", "sasl.jaas.config=${file:"+filepath.Join(o.dir, "secrets")+":login}",
+	o.Write("source.properties", "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config="+fmt.Sprintf(jaas, "flinkmm2", password))
+	o.Write("secrets", "login="+fmt.Sprintf(jaas, "mm2", password))
+	o.Run(0, "-f", fileOf(name), "init", "--start", "earliest", "--name", name, "--topic-pattern", "audit.*",
+		"--source-bootstrap", o.Source.Login, "--source-properties", filepath.Join(o.Dir, "source.properties"),
+		"--source-security", "sasl.jaas.config=${file:"+filepath.Join(o.Dir, "secrets")+":login}",
 		"--target-bootstrap", o.Target.Bootstrap, "--connect", o.Worker.RESTURL)
 	o.start(name)
 	o.afterElections()
@@ -140,29 +140,29 @@ func (o *scenario) hideTopic() {
 
 	login := plain.Auth{User: "flinkmm2", Pass: password}.AsMechanism()
 	own, err := kadm.NewOptClient(kgo.SeedBrokers(o.Source.Login), kgo.SASL(login))
-	must(o.t, err)
+	must(o.T, err)
 	defer own.Close()
 	awaitVisible := func(visible bool) {
-		await(o.t, "the change of the ACLs", func() bool {
-			topics, err := own.ListTopics(o.t.Context())
+		await(o.T, "the change of the ACLs", func() bool {
+			topics, err := own.ListTopics(o.T.Context())
 			return err == nil && topics.Has(name) == visible
 		})
 	}
 	denial := kadm.NewACLs().Topics(name).Deny("User:flinkmm2").DenyHosts("*").Operations(kadm.OpAll)
-	o.site.permit(o.t, denial)
+	o.site.permit(o.T, denial)
 	awaitVisible(false)
-	if o.run(anyStatus, "-f", fileOf(name), "watch", "--within", "10s").status == 0 {
-		o.t.Error("watch exits with status 0, want a failure while a topic with a gap is hidden")
+	if o.Run(lab.AnyStatus, "-f", fileOf(name), "watch", "--within", "10s").Status == 0 {
+		o.T.Error("watch exits with status 0, want a failure while a topic with a gap is hidden")
 	}
 	hidden := o.want(7, name, "status")
 	o.wantText(hidden, name+"-0")
 	o.wantText(hidden, "cannot be seen")
-	if draft := o.draftRepair(name); draft.status == 0 || approvalHint.MatchString(draft.stderr) {
-		o.t.Error("the repair is not refused while the topic is hidden")
+	if draft := o.draftRepair(name); draft.Status == 0 || lab.ApprovalHint.MatchString(draft.Stderr) {
+		o.T.Error("the repair is not refused while the topic is hidden")
 	}
 
-	_, err = o.site.source.DeleteACLs(o.t.Context(), denial)
-	must(o.t, err)
+	_, err = o.site.source.DeleteACLs(o.T.Context(), denial)
+	must(o.T, err)
 	awaitVisible(true)
 	o.want(7, name, "status")
 	o.approve(name, "update", "--repair")
@@ -184,7 +184,7 @@ func (o *scenario) cleanBeforeApproval() {
 	o.wantWatch(name, 7)
 	o.wantDifferentKeys(name, "a b c")
 
-	digest := o.digest(o.draftRepair(name))
+	digest := o.Digest(o.draftRepair(name))
 	o.cleanSource(name, func(r *kgo.Record) bool { return string(r.Key) == "a" && string(r.Value) == "2" })
 	o.want(0, name, "update", "--repair", "--by", "li", "--approve", digest)
 	o.wantProven(name)
@@ -195,7 +195,7 @@ func (o *scenario) cleanBeforeApproval() {
 const deletedKeys = "a b c d e f g"
 
 // loseTombstones truncates a target, and lets the source purge the lost tombstones. It returns the refusal of the repair.
-func (o *scenario) loseTombstones(name string) output {
+func (o *scenario) loseTombstones(name string) lab.Output {
 	o.startTableCopy(name, "x=1 y=1 a=1 b=1 c=1 d=1 e=1 f=1 g=1")
 	o.truncate(o.Target, name, func(o *operator) { o.put(name, deletedKeys+" y=2") })
 	o.wantDifferentKeys(name, deletedKeys+" y")
@@ -232,7 +232,7 @@ func (o *scenario) truncateTable() {
 	o.startTableCopy(name, "a=1 b=1")
 	o.truncate(o.Source, name, func(o *operator) { o.put(name, "a=2 b") })
 	o.put(name, "c=1")
-	await(o.t, "the connector to rewind itself", func() bool { return o.table(o.Target, name)["c"] == "1" })
+	await(o.T, "the connector to rewind itself", func() bool { return o.table(o.Target, name)["c"] == "1" })
 	o.wantDifferentKeys(name, "a b")
 	o.wantWatch(name, 7)
 	o.followHints(name)
@@ -247,23 +247,23 @@ func (o *scenario) rewindItself() {
 	o.startPlainCopy(name)
 	o.truncate(o.Source, name, func(o *operator) { o.load.write(truncated, name) })
 	if got := len(o.records(o.Source, name)); got != backlog {
-		o.t.Fatalf("the source has %d records after the election, want %d", got, backlog)
+		o.T.Fatalf("the source has %d records after the election, want %d", got, backlog)
 	}
 	o.load.write(3*truncated, name)
-	await(o.t, "the connector to rewind itself", func() bool { return o.lacking(name) == 0 })
+	await(o.T, "the connector to rewind itself", func() bool { return o.lacking(name) == 0 })
 	o.wantProven(name)
-	if out := o.want(0, name, "status"); !namesTruncation.MatchString(out.stdout + out.stderr) {
-		o.t.Error("the status does not mention the truncation")
+	if out := o.want(0, name, "status"); !namesTruncation.MatchString(out.Stdout + out.Stderr) {
+		o.T.Error("the status does not mention the truncation")
 	}
-	if draft := o.draftRepair(name); draft.status != 0 || approvalHint.MatchString(draft.stderr) {
-		o.t.Error("the repair has something to do, although no record is missing")
+	if draft := o.draftRepair(name); draft.Status != 0 || lab.ApprovalHint.MatchString(draft.Stderr) {
+		o.T.Error("the repair has something to do, although no record is missing")
 	}
 	o.wantLacking(name, 0)
 }
 
 func (o *operator) createOnBoth(topic string) {
-	createTopics(o.t, o.Source, topic)
-	createTopics(o.t, o.Target, topic)
+	createTopics(o.T, o.Source, topic)
+	createTopics(o.T, o.Target, topic)
 }
 
 // startPlainCopy starts and verifies the copy of a new topic with a backlog.
@@ -285,14 +285,14 @@ func (o *operator) startTableCopy(name, words string) {
 }
 
 func (o *operator) initFromEarliest(name string) {
-	o.run(0, append([]string{"-f", fileOf(name), "init", "--start", "earliest", "--name", name, "--topics", name}, o.clusterFlags()...)...)
+	o.Run(0, append([]string{"-f", fileOf(name), "init", "--start", "earliest", "--name", name, "--topics", name}, o.clusterFlags()...)...)
 }
 
 // start creates the connector of a new copy, and verifies its first records.
 func (o *operator) start(name string) {
-	o.edit(fileOf(name), "  urls:", "  flushTimeout: 2s\n  urls:")
+	o.Edit(fileOf(name), "  urls:", "  flushTimeout: 2s\n  urls:")
 	o.approve(name, "update")
-	o.run(0, "-f", fileOf(name), "watch", "--within", "2m")
+	o.Run(0, "-f", fileOf(name), "watch", "--within", "2m")
 }
 
 // skipGap makes the connector of a topic's name skip records of partition 0, and lets watch find that.
@@ -301,9 +301,9 @@ func (o *operator) skipGap(name string) {
 	o.load.write(gap*partitions, name)
 	o.resumeBehindEnd(name, 0)
 	o.load.write(backlog, name)
-	await(o.t, "the records after the gap", func() bool { return o.lacking(name) <= gap })
+	await(o.T, "the records after the gap", func() bool { return o.lacking(name) <= gap })
 	o.wantLacking(name, gap)
-	o.run(7, "-f", fileOf(name), "watch", "--within", "1m")
+	o.Run(7, "-f", fileOf(name), "watch", "--within", "1m")
 }
 
 // cleanSource runs the source's cleaner until it has removed some records. The topic then has its default settings again.
@@ -314,51 +314,51 @@ func (o *operator) cleanSource(topic string, removes func(*kgo.Record) bool) {
 		defaults = append(defaults, kadm.AlterConfig{Op: kadm.DeleteConfig, Name: key})
 	}
 	writes := 0
-	await(o.t, "the cleaner", func() bool {
+	await(o.T, "the cleaner", func() bool {
 		writes++
 		o.put(topic, "filler="+strconv.Itoa(writes)) // only a write closes a segment
 		return !slices.ContainsFunc(o.records(o.Source, topic), removes)
 	})
-	altered, err := o.site.source.AlterTopicConfigs(o.t.Context(), defaults, topic)
-	must(o.t, err)
-	must(o.t, altered[0].Err)
-	await(o.t, "the last copy", func() bool { return o.table(o.Target, topic)["filler"] == strconv.Itoa(writes) })
+	altered, err := o.site.source.AlterTopicConfigs(o.T.Context(), defaults, topic)
+	must(o.T, err)
+	must(o.T, altered[0].Err)
+	await(o.T, "the last copy", func() bool { return o.table(o.Target, topic)["filler"] == strconv.Itoa(writes) })
 }
 
 // want runs a command on a migration. Unlike run, it lets the test continue after another exit status.
-func (o *operator) want(status int, name string, command ...string) output {
-	o.t.Helper()
-	out := o.run(anyStatus, append([]string{"-f", fileOf(name)}, command...)...)
-	if out.status != status {
-		o.t.Errorf("%s exits with status %d, want %d", strings.Join(command, " "), out.status, status)
+func (o *operator) want(status int, name string, command ...string) lab.Output {
+	o.T.Helper()
+	out := o.Run(lab.AnyStatus, append([]string{"-f", fileOf(name)}, command...)...)
+	if out.Status != status {
+		o.T.Errorf("%s exits with status %d, want %d", strings.Join(command, " "), out.Status, status)
 	}
 	return out
 }
 
 func (o *operator) wantWatch(name string, status int) {
-	o.t.Helper()
+	o.T.Helper()
 	o.want(status, name, "watch", "--within", "1m")
 }
 
-func (o *operator) draftRepair(name string) output {
-	o.t.Helper()
-	return o.run(anyStatus, "-f", fileOf(name), "update", "--dry-run", "--repair")
+func (o *operator) draftRepair(name string) lab.Output {
+	o.T.Helper()
+	return o.Run(lab.AnyStatus, "-f", fileOf(name), "update", "--dry-run", "--repair")
 }
 
 // wantProven requires that watch succeeds, and that the status then agrees.
 func (o *operator) wantProven(name string) {
-	o.t.Helper()
+	o.T.Helper()
 	o.wantWatch(name, 0)
 	if s := o.status(name); s.exit != 0 || s.Stage != "proven" {
-		o.t.Errorf("%s has status %d and the stage %q, want 0 and proven", name, s.exit, s.Stage)
+		o.T.Errorf("%s has status %d and the stage %q, want 0 and proven", name, s.exit, s.Stage)
 	}
 }
 
 func (o *operator) wantUnproven(name string) status {
-	o.t.Helper()
+	o.T.Helper()
 	s := o.status(name)
 	if s.Stage == "proven" {
-		o.t.Errorf("%s is proven, although its copy is damaged", name)
+		o.T.Errorf("%s is proven, although its copy is damaged", name)
 	}
 	return s
 }
@@ -376,18 +376,18 @@ func (o *operator) put(topic, words string) {
 		}
 		records = append(records, r)
 	}
-	must(o.t, o.load.producer.ProduceSync(o.t.Context(), records...).FirstErr())
+	must(o.T, o.load.producer.ProduceSync(o.T.Context(), records...).FirstErr())
 }
 
 // records reads a topic up to its end offsets. The last offset of each partition must have a record.
 func (o *operator) records(broker *lab.Broker, topic string) (all []*kgo.Record) {
-	ctx, cancel := context.WithTimeout(o.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(o.T.Context(), patience)
 	defer cancel()
-	c := client(o.t, broker, kgo.ConsumeTopics(topic))
+	c := client(o.T, broker, kgo.ConsumeTopics(topic))
 	defer c.Close()
 	ends, err := kadm.NewClient(c).ListEndOffsets(ctx, topic)
-	must(o.t, err)
-	must(o.t, ends.Error())
+	must(o.T, err)
+	must(o.T, ends.Error())
 	unread := ends[topic]
 	maps.DeleteFunc(unread, func(_ int32, end kadm.ListedOffset) bool { return end.Offset == 0 })
 	for len(unread) > 0 {
@@ -397,7 +397,7 @@ func (o *operator) records(broker *lab.Broker, topic string) (all []*kgo.Record)
 				delete(unread, r.Partition)
 			}
 		}
-		must(o.t, ctx.Err())
+		must(o.T, ctx.Err())
 	}
 	return all
 }
@@ -415,11 +415,11 @@ func (o *operator) lacking(topic string) int {
 }
 
 func (o *operator) wantLacking(topic string, want int) {
-	o.t.Helper()
+	o.T.Helper()
 	got := o.lacking(topic)
-	o.t.Logf("independent count of %s: the target lacks %d records", topic, got)
+	o.T.Logf("independent count of %s: the target lacks %d records", topic, got)
 	if got != want {
-		o.t.Errorf("the target of %s lacks %d records, want %d", topic, got, want)
+		o.T.Errorf("the target of %s lacks %d records, want %d", topic, got, want)
 	}
 }
 
@@ -438,14 +438,14 @@ func (o *operator) table(broker *lab.Broker, topic string) map[string]string {
 
 // wantDifferentKeys requires that the tables of the two clusters differ in exactly these keys, which are sorted.
 func (o *operator) wantDifferentKeys(topic, want string) {
-	o.t.Helper()
+	o.T.Helper()
 	source, target := o.table(o.Source, topic), o.table(o.Target, topic)
 	keys := maps.Clone(source)
 	maps.Copy(keys, target)
 	maps.DeleteFunc(keys, func(key, _ string) bool { return source[key] == target[key] })
 	got := strings.Join(slices.Sorted(maps.Keys(keys)), " ")
-	o.t.Logf("independent count of %s: %d keys on the source, %d on the target, and the keys %q differ", topic, len(source), len(target), got)
+	o.T.Logf("independent count of %s: %d keys on the source, %d on the target, and the keys %q differ", topic, len(source), len(target), got)
 	if got != want {
-		o.t.Errorf("the tables of %s differ in the keys %q, want %q", topic, got, want)
+		o.T.Errorf("the tables of %s differ in the keys %q, want %q", topic, got, want)
 	}
 }

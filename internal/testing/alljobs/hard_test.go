@@ -34,27 +34,27 @@ func TestAChainOfTwoJobs(t *testing.T) {
 	toC := []route{{from: "orders", to: "orders-c"}}
 	far.count(toC)
 	initAll := func(dir string, source, target *lab.Broker, worker *lab.Worker) string {
-		return s.run(0, "-f", dir, "init", "--all", "--flink", session.URL, "--connect", worker.RESTURL,
-			"--source-bootstrap", source.Bootstrap, "--target-bootstrap", target.Bootstrap).stdout
+		return s.Run(0, "-f", dir, "init", "--all", "--flink", session.URL, "--connect", worker.RESTURL,
+			"--source-bootstrap", source.Bootstrap, "--target-bootstrap", target.Bootstrap).Stdout
 	}
 
 	if out := initAll("only-far", a, c, far.Worker); !strings.Contains(out, "needs a decision") || !strings.Contains(out, `"relay"`) {
 		t.Error("from A to C alone, init does not ask whether the second job writes the target")
 	}
-	s.attest(filepath.Join("only-far", "shared.yaml"))
-	if s.run(anyStatus, "-f", "only-far", "cutover", "--dry-run").status == 0 {
+	s.Attest(filepath.Join("only-far", "shared.yaml"))
+	if s.Run(lab.AnyStatus, "-f", "only-far", "cutover", "--dry-run").Status == 0 {
 		t.Error("the dry run passes without an answer")
 	}
 
 	initAll(directory, a, b, s.Worker) // it asks here too, because the second job copies a topic with the target's name
-	s.edit(s.migrations(directory)[0], `"orders": ""`, `"orders": "orders-b"`)
+	s.Edit(s.migrations(directory)[0], `"orders": ""`, `"orders": "orders-b"`)
 	if initAll(directory, a, c, far.Worker); len(s.migrations(directory)) != 1 {
 		t.Fatalf("the directory has %q, want one migration for the job's one sink", s.migrations(directory))
 	}
 	initAll(directory, b, c, far.Worker)
-	s.attest(filepath.Join(directory, "shared.yaml"))
-	s.run(0, "-f", directory, "cutover", "--by", "li", "--approve", s.digest(s.run(0, "-f", directory, "cutover", "--dry-run")))
-	s.run(0, "-f", directory, "status")
+	s.Attest(filepath.Join(directory, "shared.yaml"))
+	s.Run(0, "-f", directory, "cutover", "--by", "li", "--approve", s.Digest(s.Run(0, "-f", directory, "cutover", "--dry-run")))
+	s.Run(0, "-f", directory, "status")
 	for _, count := range []tally{s.count(routesOf(first)), far.count(toC)} {
 		if count.duplicated+count.foreign > 0 {
 			t.Errorf("the independent count is %+v, want every record once", count)
@@ -109,18 +109,18 @@ func TestACompactedTopicWithAnEmptiedSegment(t *testing.T) {
 		return resp.Topics[0].Partitions[0].Offset < 0
 	})
 	s.initAll(directory, session.URL)
-	s.attest(filepath.Join(directory, "shared.yaml"))
-	if file := s.read(s.migrations(directory)[0]); strings.Contains(file, "check: boundary/") {
+	s.Attest(filepath.Join(directory, "shared.yaml"))
+	if file := s.Read(s.migrations(directory)[0]); strings.Contains(file, "check: boundary/") {
 		t.Errorf("init asks to waive the search for the job's last records:\n%s", file)
 	}
 	s.waive(directory)
 	var digest string
 	for range 3 {
-		digest = s.digest(s.run(0, "-f", directory, "cutover", "--dry-run"))
+		digest = s.Digest(s.Run(0, "-f", directory, "cutover", "--dry-run"))
 	}
 	s.load.keepWriting(3*time.Second, j.From)
-	done := s.run(0, "-f", directory, "cutover", "--by", "li", "--approve", digest)
-	if !strings.Contains(done.stdout, "done and proven") {
+	done := s.Run(0, "-f", directory, "cutover", "--by", "li", "--approve", digest)
+	if !strings.Contains(done.Stdout, "done and proven") {
 		t.Error("the cutover is not proven")
 	}
 }

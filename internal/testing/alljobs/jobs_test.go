@@ -97,7 +97,7 @@ func routesOf(jobs ...*job) (routes []route) {
 
 // prepare creates the topics of jobs, and writes to them at an interval.
 func (s *stage) prepare(interval time.Duration, jobs ...*job) {
-	s.t.Helper()
+	s.T.Helper()
 	var sources, busy, targets []string
 	for _, j := range jobs {
 		sources = append(sources, j.sources()...)
@@ -108,8 +108,8 @@ func (s *stage) prepare(interval time.Duration, jobs ...*job) {
 	for _, r := range routesOf(jobs...) {
 		targets = append(targets, r.to)
 	}
-	createTopics(s.t, s.Source, sources...)
-	createTopics(s.t, s.Target, targets...)
+	createTopics(s.T, s.Source, sources...)
+	createTopics(s.T, s.Target, targets...)
 	s.load.write(backlog, sources...)
 	s.load.keepWriting(interval, busy...)
 }
@@ -123,10 +123,10 @@ type flink struct {
 // startFlink starts a cluster. The proxy passes each stop request to onStop, which must call send to
 // forward it. The program gets Flink's response when onStop returns.
 func (s *stage) startFlink(version string, onStop func(jobID string, send func()), options ...flinklab.ClusterOption) *flink {
-	s.t.Helper()
-	session := flinklab.StartSession(s.t, version, options...)
+	s.T.Helper()
+	session := flinklab.StartSession(s.T, version, options...)
 	address, err := url.Parse(session.URL)
-	must(s.t, err)
+	must(s.T, err)
 	proxy := httputil.NewSingleHostReverseProxy(address)
 	proxy.ErrorHandler = func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -141,13 +141,13 @@ func (s *stage) startFlink(version string, onStop func(jobID string, send func()
 		w.WriteHeader(response.Code)
 		w.Write(response.Body.Bytes())
 	}))
-	s.t.Cleanup(server.Close)
+	s.T.Cleanup(server.Close)
 	return &flink{session, server.URL}
 }
 
 // submit starts a job, and returns when it runs.
 func (s *stage) submit(f *flink, j *job) {
-	s.t.Helper()
+	s.T.Helper()
 	j.Source = s.Source.Bootstrap
 	j.Target = s.Target.Bootstrap
 	j.Group = "copy-" + j.sources()[0]
@@ -157,20 +157,20 @@ func (s *stage) submit(f *flink, j *job) {
 		j.CheckpointInterval = 5 * time.Second
 	}
 	j.flink = f
-	j.id = f.Submit(s.t, j.Copy)
+	j.id = f.Submit(s.T, j.Copy)
 }
 
 // state asks Flink for the state of a job.
 func (s *stage) state(j *job) string {
-	s.t.Helper()
+	s.T.Helper()
 	type listed struct{ JID, State string }
-	jobs := get[struct{ Jobs []listed }](s.t, j.flink.URL+"/jobs/overview").Jobs
+	jobs := get[struct{ Jobs []listed }](s.T, j.flink.URL+"/jobs/overview").Jobs
 	return jobs[slices.IndexFunc(jobs, func(l listed) bool { return l.JID == j.id })].State
 }
 
 // runningConnectors asks the worker how many connectors are RUNNING.
 func (s *stage) runningConnectors() (running int, _ error) {
-	body, err := call(s.t.Context(), http.MethodGet, s.Worker.RESTURL+"/connectors?expand=status")
+	body, err := call(s.T.Context(), http.MethodGet, s.Worker.RESTURL+"/connectors?expand=status")
 	if err != nil {
 		return 0, err
 	}

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
 // This file is the user of the connectors in service, who edits files, reads alerts and follows hints.
@@ -29,23 +31,23 @@ var (
 // scaledRules returns a directory with the released rules, whose durations are divided by speedUp.
 func (s *stage) scaledRules() string {
 	units := map[string]time.Duration{"s": time.Second, "m": time.Minute, "h": time.Hour, "d": 24 * time.Hour}
-	dir := s.t.TempDir()
+	dir := s.T.TempDir()
 	for _, file := range []string{"recording.rules.yaml", "alerts.rules.yaml"} {
 		released, err := os.ReadFile(filepath.Join(monitoring, file))
-		must(s.t, err)
+		must(s.T, err)
 		text := ruleDuration.ReplaceAllStringFunc(string(released), func(match string) string {
 			parts := ruleDuration.FindStringSubmatch(match)
 			n, err := strconv.Atoi(parts[2])
-			must(s.t, err)
+			must(s.T, err)
 			scaled := time.Duration(n) * units[parts[3]] / speedUp
 			return fmt.Sprintf("%s%dms", parts[1], scaled.Milliseconds())
 		})
 		text = ruleThreshold.ReplaceAllStringFunc(text, func(match string) string {
 			seconds, err := strconv.Atoi(strings.TrimPrefix(match, "> "))
-			must(s.t, err)
+			must(s.T, err)
 			return fmt.Sprint("> ", seconds/speedUp)
 		})
-		must(s.t, os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600))
+		must(s.T, os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600))
 	}
 	return dir
 }
@@ -72,33 +74,33 @@ func (o *operator) tolerate(name string, alerts ...string) {
 
 // awaitAlert waits until an alert of a migration fires.
 func (o *operator) awaitAlert(name, alert string) {
-	o.t.Helper()
+	o.T.Helper()
 	o.tolerate(name, alert)
 	began := time.Now()
 	o.awaitSeries(fmt.Sprintf(`ALERTS{alertstate="firing", alertname=%q, migration=%q}`, alert, name))
-	o.t.Logf("%s fires for %s after %.0f s", alert, name, time.Since(began).Seconds())
+	o.T.Logf("%s fires for %s after %.0f s", alert, name, time.Since(began).Seconds())
 }
 
 // awaitSeries waits until an expression selects a series. No rule takes as long as its limit.
 func (o *operator) awaitSeries(expression string) {
-	o.t.Helper()
+	o.T.Helper()
 	for deadline := time.Now().Add(45 * round); len(o.prometheus.query(expression)) == 0; time.Sleep(250 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			o.run(anyStatus, "-f", directory, "status")
-			o.t.Fatalf("nothing matches %s; the alerts are %q", expression, o.prometheus.query(alerts))
+			o.Run(lab.AnyStatus, "-f", directory, "status")
+			o.T.Fatalf("nothing matches %s; the alerts are %q", expression, o.prometheus.query(alerts))
 		}
 	}
 }
 
 // awaitStage waits until the watching process reports a stage, and has applied the files.
 func (o *operator) awaitStage(name, stage string) {
-	o.t.Helper()
+	o.T.Helper()
 	o.awaitRounds(2)
 	o.awaitSeries(fmt.Sprintf(`flinkmm2_stage{migration=%q, stage=%q} and on (migration) flinkmm2_update_pending == 0`, name, stage))
 }
 
 func (o *operator) awaitRounds(n int) {
-	o.t.Helper()
+	o.T.Helper()
 	for range n {
 		o.awaitSeries(fmt.Sprintf("flinkmm2_round_timestamp_seconds > %d", time.Now().Unix()))
 	}
@@ -106,7 +108,7 @@ func (o *operator) awaitRounds(n int) {
 
 // checkAlerts waits until every alert has ended, and requires that only the expected ones have fired.
 func (o *operator) checkAlerts() {
-	o.t.Helper()
+	o.T.Helper()
 	o.awaitRounds(1)
 	o.awaitSeries("absent(" + alerts + ")")
 	var all []string
@@ -114,10 +116,10 @@ func (o *operator) checkAlerts() {
 		alert := labels["alertname"] + " " + labels["migration"]
 		all = append(all, alert)
 		if !slices.Contains(o.expected, alert) {
-			o.t.Errorf("the false alert %s has fired", alert)
+			o.T.Errorf("the false alert %s has fired", alert)
 		}
 	}
-	o.t.Logf("alerts that have fired and ended: %q", all)
+	o.T.Logf("alerts that have fired and ended: %q", all)
 }
 
 // firedSince returns the query for the alerts that have fired since a time.
@@ -137,46 +139,46 @@ func pathOf(name string) string { return filepath.Join(directory, name) }
 func fileOf(name string) string { return filepath.Join(directory, name, "migration.yaml") }
 
 func (o *operator) status(name string) status {
-	o.t.Helper()
-	out := o.run(anyStatus, "-f", fileOf(name), "status", "-o", "json")
-	if strings.Contains(out.stdout+out.stderr, "curl") {
-		o.t.Error("the status mentions curl")
+	o.T.Helper()
+	out := o.Run(lab.AnyStatus, "-f", fileOf(name), "status", "-o", "json")
+	if strings.Contains(out.Stdout+out.Stderr, "curl") {
+		o.T.Error("the status mentions curl")
 	}
-	s := decode[status](o.t, []byte(out.stdout))
-	s.exit = out.status
+	s := decode[status](o.T, []byte(out.Stdout))
+	s.exit = out.Status
 	return s
 }
 
 // wantHint requires an exit status and a next command.
 func (o *operator) wantHint(name string, exit int, command string) status {
-	o.t.Helper()
+	o.T.Helper()
 	s := o.status(name)
 	if got := strings.Join(s.Next.Command, " "); s.exit != exit || got != command {
-		o.t.Errorf("%s has status %d and the hint %q, want %d and %q", name, s.exit, got, exit, command)
+		o.T.Errorf("%s has status %d and the hint %q, want %d and %q", name, s.exit, got, exit, command)
 	}
 	return s
 }
 
 // followHints runs the commands that status names, and approves their digests. Three steps must reach status 0.
 func (o *operator) followHints(name string) {
-	o.t.Helper()
+	o.T.Helper()
 	for step := 0; ; step++ {
 		s := o.status(name)
 		if s.exit == 0 {
 			return
 		}
 		if step == 3 || len(s.Next.Command) == 0 {
-			o.t.Fatalf("after %d steps, %s has status %d and the hint %q", step, name, s.exit, s.Next.Command)
+			o.T.Fatalf("after %d steps, %s has status %d and the hint %q", step, name, s.exit, s.Next.Command)
 		}
 		args := append([]string{"-f", fileOf(name)}, s.Next.Command...)
 		if i := slices.Index(args, "WHY"); i >= 0 {
 			args[i] = "the consumers ignore duplicates"
 		}
-		out := o.run(anyStatus, args...)
-		if approvalHint.MatchString(out.stderr) {
+		out := o.Run(lab.AnyStatus, args...)
+		if lab.ApprovalHint.MatchString(out.Stderr) {
 			args = slices.DeleteFunc(args, func(arg string) bool { return arg == "--dry-run" })
-			approved := o.run(anyStatus, append(args, "--by", "li", "--approve", o.digest(out))...)
-			if strings.Contains(approved.stderr, "after the lock holder has finished") { // the watching process is applying the files
+			approved := o.Run(lab.AnyStatus, append(args, "--by", "li", "--approve", o.Digest(out))...)
+			if strings.Contains(approved.Stderr, "after the lock holder has finished") { // the watching process is applying the files
 				time.Sleep(time.Second)
 				step--
 			}
@@ -187,32 +189,32 @@ func (o *operator) followHints(name string) {
 var waiverLine = regexp.MustCompile(`- \{check: .*\}`)
 
 // addWaivers fills in the waivers that a refusal has printed, and adds them to a migration that has none.
-func (o *operator) addWaivers(name string, refusal output) {
-	o.t.Helper()
-	lines := waiverLine.FindAllString(refusal.stderr, -1)
+func (o *operator) addWaivers(name string, refusal lab.Output) {
+	o.T.Helper()
+	lines := waiverLine.FindAllString(refusal.Stderr, -1)
 	if lines == nil {
-		o.t.Fatal("the refusal prints no waiver")
+		o.T.Fatal("the refusal prints no waiver")
 	}
 	waivers := strings.NewReplacer(`by: ""`, "by: li", `reason: ""`, "reason: it is intended").Replace(strings.Join(lines, "\n  "))
-	o.write(fileOf(name), o.read(fileOf(name))+"\naccept:\n  "+waivers+"\n")
+	o.Write(fileOf(name), o.Read(fileOf(name))+"\naccept:\n  "+waivers+"\n")
 }
 
 var stateField = regexp.MustCompile(`\nconnector:.*(\n  state: \w+)?`)
 
 // setState sets connector.state in a migration's file.
 func (o *operator) setState(name, state string) {
-	o.write(fileOf(name), stateField.ReplaceAllString(o.read(fileOf(name)), "\nconnector:\n  state: "+state))
+	o.Write(fileOf(name), stateField.ReplaceAllString(o.Read(fileOf(name)), "\nconnector:\n  state: "+state))
 }
 
 func (o *operator) move(from, to string) {
-	o.t.Helper()
-	must(o.t, os.Rename(filepath.Join(o.dir, from), filepath.Join(o.dir, to)))
+	o.T.Helper()
+	must(o.T, os.Rename(filepath.Join(o.Dir, from), filepath.Join(o.Dir, to)))
 }
 
 // wantText requires that the program has printed a text.
-func (o *operator) wantText(out output, text string) {
-	o.t.Helper()
-	if !strings.Contains(strings.Join(strings.Fields(out.stdout+out.stderr), " "), text) {
-		o.t.Errorf("the output lacks %q", text)
+func (o *operator) wantText(out lab.Output, text string) {
+	o.T.Helper()
+	if !strings.Contains(strings.Join(strings.Fields(out.Stdout+out.Stderr), " "), text) {
+		o.T.Errorf("the output lacks %q", text)
 	}
 }

@@ -147,7 +147,7 @@ type tally struct{ records, missing, duplicated, foreign int }
 // count reads the target topics from their start, until they have every record that the load has written before
 // the call. The load keeps running, so later records count only if they are duplicated.
 func (s *stage) count(routes []route) (total tally) {
-	s.t.Helper()
+	s.T.Helper()
 	s.load.mu.Lock()
 	written := maps.Clone(s.load.written)
 	s.load.mu.Unlock()
@@ -165,9 +165,9 @@ func (s *stage) count(routes []route) (total tally) {
 	}
 	total.missing = total.records
 
-	c := client(s.t, s.Target, kgo.ConsumeTopics(slices.Collect(maps.Keys(byTarget))...), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	c := client(s.T, s.Target, kgo.ConsumeTopics(slices.Collect(maps.Keys(byTarget))...), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(s.t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(s.T.Context(), 2*time.Minute)
 	defer cancel()
 	type copied struct {
 		topic string
@@ -176,7 +176,7 @@ func (s *stage) count(routes []route) (total tally) {
 	seen := map[copied]bool{}
 	for total.missing > 0 && ctx.Err() == nil {
 		for record := range c.PollFetches(ctx).RecordsAll() {
-			o := decode[order](s.t, record.Value)
+			o := decode[order](s.T, record.Value)
 			switch {
 			case !byTarget[record.Topic].copies(o):
 				total.foreign++
@@ -191,11 +191,11 @@ func (s *stage) count(routes []route) (total tally) {
 	}
 	for topic, orders := range lacking {
 		if len(orders) > 0 {
-			s.t.Errorf("%s lacks %d records", topic, len(orders))
+			s.T.Errorf("%s lacks %d records", topic, len(orders))
 		}
 	}
 	if total.missing > 0 {
-		s.t.FailNow()
+		s.T.FailNow()
 	}
 	return total
 }

@@ -58,8 +58,8 @@ func TestSecuredLoginsAndPermissions(t *testing.T) {
 
 // describeWithNarrowLogin runs init with a login that may not see the other job's topic.
 func (s *secured) describeWithNarrowLogin(j *job) {
-	s.grant(s.run(0, append([]string{"acls", "--topics", j.From}, loginFlags("narrow")...)...).stdout)
-	o := s.run(0, append([]string{"-f", "narrow/migration.yaml", "init", "--job", j.id}, s.initFlags("narrow")...)...)
+	s.grant(s.Run(0, append([]string{"acls", "--topics", j.From}, loginFlags("narrow")...)...).Stdout)
+	o := s.Run(0, append([]string{"-f", "narrow/migration.yaml", "init", "--job", j.id}, s.initFlags("narrow")...)...)
 	s.says(o, "Verdict: ready")
 }
 
@@ -67,10 +67,10 @@ func (s *secured) describeWithNarrowLogin(j *job) {
 func (s *secured) failTrials(j *job) {
 	approve := s.approval(dirOf(j), "cutover")
 	keepsRunning := func(texts ...string) {
-		s.t.Helper()
-		s.says(s.run(3, approve...), append(texts, "the job keeps running", "connector/trial")...)
-		if state, left := s.state(j), get[[]string](s.t, s.Worker.RESTURL+"/connectors"); state != "RUNNING" || len(left) > 0 {
-			s.t.Fatalf("the job is %s, and the workers have the connectors %q: want it running, and none", state, left)
+		s.T.Helper()
+		s.says(s.Run(3, approve...), append(texts, "the job keeps running", "connector/trial")...)
+		if state, left := s.state(j), get[[]string](s.T, s.Worker.RESTURL+"/connectors"); state != "RUNNING" || len(left) > 0 {
+			s.T.Fatalf("the job is %s, and the workers have the connectors %q: want it running, and none", state, left)
 		}
 	}
 	for _, side := range []string{source, target} {
@@ -80,15 +80,15 @@ func (s *secured) failTrials(j *job) {
 	}
 
 	truststore := s.path("connector-truststore.p12")
-	must(s.t, os.Rename(truststore, truststore+".moved"))
+	must(s.T, os.Rename(truststore, truststore+".moved"))
 	keepsRunning("target.cluster.ssl.truststore.location", "connector-truststore.p12")
-	must(s.t, os.Rename(truststore+".moved", truststore))
+	must(s.T, os.Rename(truststore+".moved", truststore))
 
 	s.door.isShut.Store(true)
 	keepsRunning("source.cluster.bootstrap.servers")
 
 	// The trial cannot end while the door is shut, so a kill leaves its connectors.
-	running, kill := context.WithCancel(s.t.Context())
+	running, kill := context.WithCancel(s.T.Context())
 	go func() {
 		defer kill()
 		for running.Err() == nil {
@@ -98,11 +98,11 @@ func (s *secured) failTrials(j *job) {
 			time.Sleep(100 * time.Millisecond)
 		}
 	}()
-	s.runUntil(running, killed, approve...)
+	s.RunUntil(running, lab.Killed, approve...)
 	s.door.isShut.Store(false)
-	s.says(s.run(0, approve...), "done and proven")
-	if connectors := get[[]string](s.t, s.Worker.RESTURL+"/connectors"); len(connectors) != 1 {
-		s.t.Errorf("the workers have the connectors %q, want only the real one", connectors)
+	s.says(s.Run(0, approve...), "done and proven")
+	if connectors := get[[]string](s.T, s.Worker.RESTURL+"/connectors"); len(connectors) != 1 {
+		s.T.Errorf("the workers have the connectors %q, want only the real one", connectors)
 	}
 	s.checkCount(routesOf(j)...)
 }
@@ -110,38 +110,38 @@ func (s *secured) failTrials(j *job) {
 // recoverFailedStart waives the trial, so that a wrong password shows only after the stop.
 func (s *secured) recoverFailedStart(j, healthy *job) {
 	file := filepath.Join(dirOf(j), "migration.yaml")
-	s.write(file, s.read(file)+"accept:\n  - {check: connector/trial, scope: copy, by: li, reason: it was tried by hand}\n")
+	s.Write(file, s.Read(file)+"accept:\n  - {check: connector/trial, scope: copy, by: li, reason: it was tried by hand}\n")
 	s.setSecret(source, "mm2", "made-up-mistake")
 	approve := s.approval(dirOf(j), "cutover")
-	s.says(s.run(6, approve...), "check its login to the source")
-	s.says(s.run(6, "-f", dirOf(j), "status"), "has no tasks")
-	s.says(s.run(6, "-f", directory, "status"), "has no tasks")
+	s.says(s.Run(6, approve...), "check its login to the source")
+	s.says(s.Run(6, "-f", dirOf(j), "status"), "has no tasks")
+	s.says(s.Run(6, "-f", directory, "status"), "has no tasks")
 	s.setSecret(source, "mm2", passwordOf("mm2"))
 
 	// The connector without tasks does not hold up another one's update.
 	s.configure(filepath.Base(dirOf(healthy)), map[string]string{"flinkmm2.restart": "now"})
-	s.run(0, s.approval(dirOf(healthy), "update")...)
-	s.says(s.run(6, "-f", dirOf(j), "status"), "has no tasks")
+	s.Run(0, s.approval(dirOf(healthy), "update")...)
+	s.says(s.Run(6, "-f", dirOf(j), "status"), "has no tasks")
 
-	s.says(s.run(0, approve...), "done and proven")
-	s.run(0, "-f", directory, "status")
+	s.says(s.Run(0, approve...), "done and proven")
+	s.Run(0, "-f", directory, "status")
 }
 
 // addTopic adds a topic that the target lacks, and grants only what the program prints.
 func (s *secured) addTopic(j *job) route {
 	const topic = "audit"
-	createTopics(s.t, s.Source, topic)
+	createTopics(s.T, s.Source, topic)
 	s.load.write(backlog, topic)
 	s.configure(filepath.Base(dirOf(j)), map[string]string{"topics": j.From + "," + topic})
-	s.says(s.run(3, "-f", dirOf(j), "update", "--dry-run"), "may not describe topic audit")
+	s.says(s.Run(3, "-f", dirOf(j), "update", "--dry-run"), "may not describe topic audit")
 
 	s.allow(s.Source, "tool", "--operation Read --operation DescribeConfigs --topic "+topic)
 	s.allow(s.Target, "tool", "--operation Read --operation DescribeConfigs --topic "+topic)
 	s.allow(s.Source, "mm2", "--operation Read --operation DescribeConfigs --topic "+topic)
-	s.says(s.run(3, "-f", dirOf(j), "update", "--dry-run"), "target/rights", "--operation Create")
+	s.says(s.Run(3, "-f", dirOf(j), "update", "--dry-run"), "target/rights", "--operation Create")
 
-	s.grant(s.run(3, "-f", dirOf(j), "acls", "--missing").stdout)
-	s.run(0, s.approval(dirOf(j), "update")...)
+	s.grant(s.Run(3, "-f", dirOf(j), "acls", "--missing").Stdout)
+	s.Run(0, s.approval(dirOf(j), "update")...)
 	return route{from: topic, to: topic}
 }
 
@@ -151,15 +151,15 @@ func (s *secured) rotateTargetSecret(j *job) {
 	s.setTargetPasswords(map[string]string{"mm2": rotated})
 	s.setSecret(target, "mm2", rotated)
 	s.configure(filepath.Base(dirOf(j)), map[string]string{"flinkmm2.restart": "today"})
-	s.says(s.run(0, "-f", dirOf(j), "update", "--dry-run"), "restart the workers")
-	s.Worker.Stop(s.t)
-	s.Worker.Start(s.t)
-	await(s.t, "the connectors to run again", func() bool {
+	s.says(s.Run(0, "-f", dirOf(j), "update", "--dry-run"), "restart the workers")
+	s.Worker.Stop(s.T)
+	s.Worker.Start(s.T)
+	await(s.T, "the connectors to run again", func() bool {
 		running, _ := s.runningConnectors()
 		return running == 2
 	})
-	s.run(0, s.approval(dirOf(j), "update")...)
-	s.run(0, "-f", directory, "watch")
+	s.Run(0, s.approval(dirOf(j), "update")...)
+	s.Run(0, "-f", directory, "watch")
 }
 
 func TestSecuredQuotas(t *testing.T) {
@@ -169,7 +169,7 @@ func TestSecuredQuotas(t *testing.T) {
 	s.prepare(tick, j)
 	s.startJobs(j)
 	s.describe(j)
-	s.edit(filepath.Join(dirOf(j), "migration.yaml"), "flushTimeout: 30s", "flushTimeout: 1s")
+	s.Edit(filepath.Join(dirOf(j), "migration.yaml"), "flushTimeout: 30s", "flushTimeout: 1s")
 	var writing sync.WaitGroup
 	t.Cleanup(writing.Wait)
 	writing.Go(func() { // about 14,000 bytes a second
@@ -177,15 +177,15 @@ func TestSecuredQuotas(t *testing.T) {
 			s.load.write(40, j.From)
 		}
 	})
-	s.says(s.run(0, "-f", dirOf(j), "rehearse"))
+	s.says(s.Run(0, "-f", dirOf(j), "rehearse"))
 
 	lab.RunScripts(t, configureUser(s.Target, "mm2", "producer_byte_rate=5000"))
-	s.says(s.run(0, "-f", dirOf(j), "cutover", "--dry-run"), "connector/capacity", "producer_byte_rate")
-	s.says(s.run(6, "-f", dirOf(j), "rehearse"), "producer_byte_rate")
+	s.says(s.Run(0, "-f", dirOf(j), "cutover", "--dry-run"), "connector/capacity", "producer_byte_rate")
+	s.says(s.Run(6, "-f", dirOf(j), "rehearse"), "producer_byte_rate")
 
 	// Kafka 2.4 does not show its quotas.
 	lab.RunScripts(t, configureUser(s.Target, "mm2", "producer_byte_rate=100000000"), configureUser(s.Source, "mm2", "consumer_byte_rate=5000"))
-	s.says(s.run(6, "-f", dirOf(j), "rehearse"), "quota")
+	s.says(s.Run(6, "-f", dirOf(j), "rehearse"), "quota")
 }
 
 func TestSecuredStatusUnderTransactionsAndBursts(t *testing.T) {
@@ -205,9 +205,9 @@ func TestSecuredStatusUnderTransactionsAndBursts(t *testing.T) {
 			}
 		}
 	})
-	s.run(0, append([]string{"-f", directory, "init", "--all", "--isolation", "read_committed"}, s.initFlags("tool")...)...)
-	s.attest(filepath.Join(directory, "shared.yaml"))
-	s.run(0, s.approval(directory, "cutover")...)
+	s.Run(0, append([]string{"-f", directory, "init", "--all", "--isolation", "read_committed"}, s.initFlags("tool")...)...)
+	s.Attest(filepath.Join(directory, "shared.yaml"))
+	s.Run(0, s.approval(directory, "cutover")...)
 
 	delay := s.measureDelay(bursts.From, transactions.From)
 	calls, bounds := 0, 0
@@ -216,7 +216,7 @@ func TestSecuredStatusUnderTransactionsAndBursts(t *testing.T) {
 			status := decode[struct {
 				LagSeconds      float64
 				LagIsUpperBound bool
-			}](t, []byte(s.run(0, "-f", dirOf(j), "status", "-o", "json").stdout))
+			}](t, []byte(s.Run(0, "-f", dirOf(j), "status", "-o", "json").Stdout))
 			measured := delay(j.From).Seconds()
 			calls++
 			if status.LagIsUpperBound {
@@ -233,11 +233,11 @@ func TestSecuredStatusUnderTransactionsAndBursts(t *testing.T) {
 
 // writeTransactions writes one transaction a second, for 40 of every 150 seconds. It aborts every fifth.
 func (s *secured) writeTransactions(topic string) {
-	producer := client(s.t, s.Source, kgo.TransactionalID(topic), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	producer := client(s.T, s.Source, kgo.TransactionalID(topic), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	defer producer.Close()
-	ctx := context.WithoutCancel(s.t.Context())
+	ctx := context.WithoutCancel(s.T.Context())
 	next := backlog
-	for n, ticks := 0, time.Tick(time.Second); s.t.Context().Err() == nil; n++ {
+	for n, ticks := 0, time.Tick(time.Second); s.T.Context().Err() == nil; n++ {
 		if <-ticks; n%150 >= 40 {
 			continue
 		}
@@ -252,7 +252,7 @@ func (s *secured) writeTransactions(topic string) {
 		}
 		err := errors.Join(producer.BeginTransaction(), producer.ProduceSync(ctx, records...).FirstErr(), producer.EndTransaction(ctx, kgo.TransactionEndTry(commits)))
 		if err != nil {
-			s.t.Errorf("write a transaction: %v", err)
+			s.T.Errorf("write a transaction: %v", err)
 			return
 		}
 		if commits {
@@ -266,15 +266,15 @@ func (s *secured) writeTransactions(topic string) {
 
 // measureDelay reads the target from now on. The result returns how long the last copy of a topic has taken to arrive.
 func (s *secured) measureDelay(topics ...string) func(topic string) time.Duration {
-	consumer := client(s.t, s.Target, kgo.ConsumeTopics(topics...), kgo.ConsumeStartOffset(kgo.NewOffset().AtEnd()))
+	consumer := client(s.T, s.Target, kgo.ConsumeTopics(topics...), kgo.ConsumeStartOffset(kgo.NewOffset().AtEnd()))
 	var mu sync.Mutex
 	last := map[string]time.Duration{}
 	var reading sync.WaitGroup
-	s.t.Cleanup(reading.Wait)
+	s.T.Cleanup(reading.Wait)
 	reading.Go(func() {
 		defer consumer.Close()
-		for s.t.Context().Err() == nil {
-			for record := range consumer.PollFetches(s.t.Context()).RecordsAll() {
+		for s.T.Context().Err() == nil {
+			for record := range consumer.PollFetches(s.T.Context()).RecordsAll() {
 				mu.Lock()
 				last[record.Topic] = time.Since(record.Timestamp)
 				mu.Unlock()

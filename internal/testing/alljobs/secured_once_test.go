@@ -52,133 +52,133 @@ func TestSecuredExactlyOnce(t *testing.T) {
 func (c *onceCopy) file() string { return filepath.Join(dirOf(c.job), "migration.yaml") }
 
 // update approves an update, and returns the output of its dry run.
-func (c *onceCopy) update(status int, flags ...string) output {
-	c.t.Helper()
+func (c *onceCopy) update(status int, flags ...string) lab.Output {
+	c.T.Helper()
 	args := append([]string{"-f", c.file(), "update"}, flags...)
-	draft := c.run(0, append(args, "--dry-run")...)
-	c.run(status, append(args, "--by", "li", "--approve", c.digest(draft))...)
+	draft := c.Run(0, append(args, "--dry-run")...)
+	c.Run(status, append(args, "--by", "li", "--approve", c.Digest(draft))...)
 	return draft
 }
 
 func (c *onceCopy) awaitTask(what string, is func(connectrest.TaskStatus) bool) {
-	await(c.t, what, func() bool {
-		status, err := c.connect.Status(c.t.Context(), c.name)
+	await(c.T, what, func() bool {
+		status, err := c.connect.Status(c.T.Context(), c.name)
 		return err == nil && slices.ContainsFunc(status.Tasks, is)
 	})
 }
 
 // wantLagSince requires an exact lag that includes a record that was written before a moment.
 func (c *onceCopy) wantLagSince(moment time.Time) {
-	c.t.Helper()
+	c.T.Helper()
 	least := time.Since(moment).Truncate(time.Second).Seconds()
 	got := decode[struct {
 		LagSeconds      float64
 		LagIsUpperBound bool
-	}](c.t, []byte(c.run(anyStatus, "-f", c.file(), "status", "-o", "json").stdout))
+	}](c.T, []byte(c.Run(lab.AnyStatus, "-f", c.file(), "status", "-o", "json").Stdout))
 	if got.LagSeconds == 0 || got.LagSeconds < least || got.LagIsUpperBound {
-		c.t.Errorf("the status has %+v, want an exact lag of at least %v s", got, least)
+		c.T.Errorf("the status has %+v, want an exact lag of at least %v s", got, least)
 	}
 }
 
 // cutOver first meets a denial of the connector's transactional id, which the trial connectors do not use.
 func (c *onceCopy) cutOver() {
 	c.describe(c.job)
-	c.edit(c.file(), "flushTimeout: 30s", "flushTimeout: 2s")
-	c.says(output{stdout: c.read(filepath.Join(dirOf(c.job), "connector.json"))}, `"exactly.once.support": "requested"`)
-	c.says(c.run(0, "-f", directory, "acls", "--missing"), "no missing ACLs")
+	c.Edit(c.file(), "flushTimeout: 30s", "flushTimeout: 2s")
+	c.says(lab.Output{Stdout: c.Read(filepath.Join(dirOf(c.job), "connector.json"))}, `"exactly.once.support": "requested"`)
+	c.says(c.Run(0, "-f", directory, "acls", "--missing"), "no missing ACLs")
 
 	denial := func(action string) {
-		lab.RunScripts(c.t, strings.Fields("kafka.admin.AclCommand --force --bootstrap-server "+c.Target.Bootstrap+" "+action+
+		lab.RunScripts(c.T, strings.Fields("kafka.admin.AclCommand --force --bootstrap-server "+c.Target.Bootstrap+" "+action+
 			" --deny-principal User:mm2 --operation Write --transactional-id connect-"+c.name+"-0"))
 	}
 	denial("--add")
-	unwaived := c.read(c.file())
-	c.waiveAll(c.run(3, "-f", c.file(), "cutover", "--dry-run"))
-	c.says(c.run(3, c.approval(c.file(), "cutover")...), "the job keeps running", "transactional ids")
+	unwaived := c.Read(c.file())
+	c.waiveAll(c.Run(3, "-f", c.file(), "cutover", "--dry-run"))
+	c.says(c.Run(3, c.approval(c.file(), "cutover")...), "the job keeps running", "transactional ids")
 	denial("--remove")
-	c.write(c.file(), unwaived)
-	c.run(0, c.approval(c.file(), "cutover")...)
-	c.run(0, "-f", c.file(), "status")
+	c.Write(c.file(), unwaived)
+	c.Run(0, c.approval(c.file(), "cutover")...)
+	c.Run(0, "-f", c.file(), "status")
 	c.checkCount(routesOf(c.job)...)
 }
 
 // waiveAll adds the waivers that a refusal has printed.
-func (c *onceCopy) waiveAll(refusal output) {
-	waivers := strings.Join(regexp.MustCompile(`- \{check: .*\}`).FindAllString(refusal.stderr, -1), "\n  ")
+func (c *onceCopy) waiveAll(refusal lab.Output) {
+	waivers := strings.Join(regexp.MustCompile(`- \{check: .*\}`).FindAllString(refusal.Stderr, -1), "\n  ")
 	waivers = strings.NewReplacer(`by: ""`, "by: li", `reason: ""`, "reason: it is intended").Replace(waivers)
-	c.write(c.file(), c.read(c.file())+"\naccept:\n  "+waivers+"\n")
+	c.Write(c.file(), c.Read(c.file())+"\naccept:\n  "+waivers+"\n")
 }
 
 func (c *onceCopy) stopByHand() {
-	must(c.t, c.connect.Stop(c.t.Context(), c.name))
-	_, err := c.connect.AwaitStopped(c.t.Context(), c.name)
-	must(c.t, err)
+	must(c.T, c.connect.Stop(c.T.Context(), c.name))
+	_, err := c.connect.AwaitStopped(c.T.Context(), c.name)
+	must(c.T, err)
 }
 
 // skipRecord follows the advice for a record that the target refuses in the middle of a transaction.
 func (c *onceCopy) skipRecord() {
 	topic := c.job.From
-	admin := kadm.NewClient(client(c.t, c.Target))
+	admin := kadm.NewClient(client(c.T, c.Target))
 	defer admin.Close()
 	compact := []kadm.AlterConfig{{Name: "cleanup.policy", Value: new("compact")}, {Name: "min.compaction.lag.ms", Value: new("86400000")}}
-	_, err := admin.AlterTopicConfigs(c.t.Context(), compact, topic)
-	must(c.t, err)
+	_, err := admin.AlterTopicConfigs(c.T.Context(), compact, topic)
+	must(c.T, err)
 	c.stopByHand()
 	c.load.write(20, topic)
 	withoutKey := &kgo.Record{Topic: topic, Value: []byte(`{"id": 0, "name": "an order without a customer"}`)}
-	must(c.t, c.load.producer.ProduceSync(c.t.Context(), withoutKey).FirstErr())
+	must(c.T, c.load.producer.ProduceSync(c.T.Context(), withoutKey).FirstErr())
 	written := time.Now()
-	must(c.t, c.connect.Resume(c.t.Context(), c.name))
+	must(c.T, c.connect.Resume(c.T.Context(), c.name))
 	c.awaitTask("a failed task", func(t connectrest.TaskStatus) bool { return t.State == connectrest.StateFailed })
 	c.wantLagSince(written)
 
-	advice := c.run(0, "-f", c.file(), "update", "--dry-run", "--repair")
+	advice := c.Run(0, "-f", c.file(), "update", "--dry-run", "--repair")
 	c.says(advice, "aborts its whole transaction")
 	configFile := filepath.Join(dirOf(c.job), "connector.json")
-	tuned := c.read(configFile)
-	for _, setting := range regexp.MustCompile(`(source\.consumer\.[a-z.]+)\s+to\s+(\w+)`).FindAllStringSubmatch(advice.stdout+advice.stderr, -1) {
+	tuned := c.Read(configFile)
+	for _, setting := range regexp.MustCompile(`(source\.consumer\.[a-z.]+)\s+to\s+(\w+)`).FindAllStringSubmatch(advice.Stdout+advice.Stderr, -1) {
 		c.configure(c.name, map[string]string{setting[1]: setting[2]})
 	}
-	c.update(anyStatus, "--repair") // the task fails again, now on that record alone
-	c.waiveAll(c.run(3, "-f", c.file(), "update", "--dry-run", "--repair"))
-	c.write(configFile, tuned)
+	c.update(lab.AnyStatus, "--repair") // the task fails again, now on that record alone
+	c.waiveAll(c.Run(3, "-f", c.file(), "update", "--dry-run", "--repair"))
+	c.Write(configFile, tuned)
 	c.update(0, "--repair")
-	c.says(c.run(0, "-f", c.file(), "status"), fmt.Sprint(topic, "-0@", withoutKey.Offset))
+	c.says(c.Run(0, "-f", c.file(), "status"), fmt.Sprint(topic, "-0@", withoutKey.Offset))
 	c.checkCount(routesOf(c.job)...)
-	_, err = admin.AlterTopicConfigs(c.t.Context(), []kadm.AlterConfig{{Name: "cleanup.policy", Value: new("delete")}}, topic)
-	must(c.t, err)
+	_, err = admin.AlterTopicConfigs(c.T.Context(), []kadm.AlterConfig{{Name: "cleanup.policy", Value: new("delete")}}, topic)
+	must(c.T, err)
 }
 
 // stopWithFrozenWorker requires that a worker that returns after a stop commits nothing.
 func (c *onceCopy) stopWithFrozenWorker() {
-	second := c.StartWorker(c.t, lab.WorkerOptions{Group: "connect", Properties: c.workerSettings})
+	second := c.StartWorker(c.T, lab.WorkerOptions{Group: "connect", Properties: c.workerSettings})
 	c.configure(c.name, map[string]string{"tasks.max": "2"})
 	c.update(0)
 	c.awaitTask("a task on the second worker", func(t connectrest.TaskStatus) bool {
 		return t.State == connectrest.StateRunning && strings.HasSuffix(second.RESTURL, t.WorkerID)
 	})
 	c.checkCount(routesOf(c.job)...)
-	second.Suspend(c.t)
+	second.Suspend(c.T)
 	c.load.write(10, c.job.From)
 	frozen := time.Now()
-	await(c.t, "the workers to miss the frozen one", func() bool { return strings.Contains(c.Worker.Log(), "rebalance delay: 30000") })
+	await(c.T, "the workers to miss the frozen one", func() bool { return strings.Contains(c.Worker.Log(), "rebalance delay: 30000") })
 	c.wantLagSince(frozen)
 
-	running := c.read(c.file())
-	c.write(c.file(), regexp.MustCompile(`\nconnector:.*`).ReplaceAllString(running, "\nconnector:\n  state: stopped"))
+	running := c.Read(c.file())
+	c.Write(c.file(), regexp.MustCompile(`\nconnector:.*`).ReplaceAllString(running, "\nconnector:\n  state: stopped"))
 	c.update(0)
-	before, err := c.connect.Offsets(c.t.Context(), c.name)
-	must(c.t, err)
+	before, err := c.connect.Offsets(c.T.Context(), c.name)
+	must(c.T, err)
 	logged := len(second.Log())
-	second.Continue(c.t)
-	await(c.t, "the frozen worker to rejoin", func() bool {
+	second.Continue(c.T)
+	await(c.T, "the frozen worker to rejoin", func() bool {
 		return strings.Contains(second.Log()[logged:], "Finished starting connectors and tasks")
 	})
-	after, err := c.connect.Offsets(c.t.Context(), c.name)
-	must(c.t, err)
-	must(c.t, connectrest.DiffOffsets(before, after))
-	c.t.Logf("the frozen task has met %q", regexp.MustCompile(`ProducerFenced\w+|InvalidProducerEpoch\w+`).FindString(second.Log()[logged:]))
-	c.write(c.file(), running)
+	after, err := c.connect.Offsets(c.T.Context(), c.name)
+	must(c.T, err)
+	must(c.T, connectrest.DiffOffsets(before, after))
+	c.T.Logf("the frozen task has met %q", regexp.MustCompile(`ProducerFenced\w+|InvalidProducerEpoch\w+`).FindString(second.Log()[logged:]))
+	c.Write(c.file(), running)
 	c.update(0)
 	c.checkCount(routesOf(c.job)...)
 }
@@ -190,20 +190,20 @@ func (c *onceCopy) repairGap() {
 	c.load.end(topic)
 	c.stopByHand()
 	c.load.write(10*partitions, topic)
-	ends, err := kadm.NewClient(c.load.producer).ListEndOffsets(c.t.Context(), topic)
-	must(c.t, err)
-	must(c.t, c.connect.AlterOffsets(c.t.Context(), c.name, []connectrest.Offset{{
+	ends, err := kadm.NewClient(c.load.producer).ListEndOffsets(c.T.Context(), topic)
+	must(c.T, err)
+	must(c.T, c.connect.AlterOffsets(c.T.Context(), c.name, []connectrest.Offset{{
 		Partition: fmt.Appendf(nil, `{"cluster": "source", "partition": 1, "topic": %q}`, topic),
 		Offset:    fmt.Appendf(nil, `{"offset": %d}`, ends[topic][1].Offset-later-1),
 	}}))
-	must(c.t, c.connect.Resume(c.t.Context(), c.name))
-	await(c.t, "a failed proof", func() bool { return c.run(anyStatus, "-f", c.file(), "watch").status == 7 })
+	must(c.T, c.connect.Resume(c.T.Context(), c.name))
+	await(c.T, "a failed proof", func() bool { return c.Run(lab.AnyStatus, "-f", c.file(), "watch").Status == 7 })
 	c.says(c.update(0, "--repair"), fmt.Sprint(later, " duplicates"))
 	c.load.write(partitions, topic)
 	if got := c.count(routesOf(c.job)); got.duplicated != later {
-		c.t.Errorf("the independent count is %+v, want %d duplicates", got, later)
+		c.T.Errorf("the independent count is %+v, want %d duplicates", got, later)
 	}
-	c.run(0, "-f", c.file(), "status")
+	c.Run(0, "-f", c.file(), "status")
 }
 
 func TestSecuredExactlyOnceOnWorkersOfTheSource(t *testing.T) {
@@ -223,23 +223,23 @@ func TestSecuredExactlyOnceOnWorkersOfTheSource(t *testing.T) {
 	s.startJobs(j)
 
 	const file = "migration.yaml"
-	s.run(0, append([]string{"init", "--job", "copy-refunds", "--isolation", "read_committed", "--workers-on-source"}, s.initFlags("tool")...)...)
-	s.says(output{stdout: s.read("connector.json")}, `"exactly.once.support": "required"`)
-	s.attest(file)
-	s.edit(file, "flushTimeout: 30s", "flushTimeout: 2s")
+	s.Run(0, append([]string{"init", "--job", "copy-refunds", "--isolation", "read_committed", "--workers-on-source"}, s.initFlags("tool")...)...)
+	s.says(lab.Output{Stdout: s.Read("connector.json")}, `"exactly.once.support": "required"`)
+	s.Attest(file)
+	s.Edit(file, "flushTimeout: 30s", "flushTimeout: 2s")
 
 	// These workers cannot delete the offsets of a rehearsal, or of a cutover that is rolled back before the start.
-	s.run(0, "-f", file, "rehearse")
-	applied := s.run(0, "-f", file, "cutover", "--no-start")
-	s.says(s.run(0, "-f", file, "rollback"), "never started")
-	j.Restore = regexp.MustCompile(`\S+/savepoint-[\w-]+`).FindString(applied.stdout)
+	s.Run(0, "-f", file, "rehearse")
+	applied := s.Run(0, "-f", file, "cutover", "--no-start")
+	s.says(s.Run(0, "-f", file, "rollback"), "never started")
+	j.Restore = regexp.MustCompile(`\S+/savepoint-[\w-]+`).FindString(applied.Stdout)
 	s.flink.Submit(t, j.Copy)
 	s.checkCount(routesOf(j)...)
 
-	s.run(0, s.approval(file, "cutover")...)
+	s.Run(0, s.approval(file, "cutover")...)
 	s.checkCount(routesOf(j)...)
 	j.Restore = filepath.Join(t.TempDir(), "rollback")
-	s.run(0, "-f", file, "rollback", "--rewrite-savepoint", j.Restore, "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted")
+	s.Run(0, "-f", file, "rollback", "--rewrite-savepoint", j.Restore, "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted")
 	s.flink.Submit(t, j.Copy)
 	s.checkCount(routesOf(j)...)
 }

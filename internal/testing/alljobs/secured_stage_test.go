@@ -77,8 +77,8 @@ func newSecured(t *testing.T, sourceVersion, targetVersion string) *secured {
 	must(t, err)
 	truststore, err := pkcs12.Modern.EncodeTrustStore([]*x509.Certificate{root}, storePassword)
 	must(t, err)
-	s.write("truststore.p12", string(truststore))
-	s.write("connector-truststore.p12", string(truststore))
+	s.Write("truststore.p12", string(truststore))
+	s.Write("connector-truststore.p12", string(truststore))
 	s.door = openDoor(t, s.Source.Login)
 	s.setTargetPasswords(passwords)
 	for _, side := range []string{source, target} {
@@ -87,7 +87,7 @@ func newSecured(t *testing.T, sourceVersion, targetVersion string) *secured {
 			for key, value := range collect.InOrder(s.login(side, user, passwordOf(user))) {
 				fmt.Fprintf(&text, "%s=%s\n", key, value)
 			}
-			s.write(side+"-"+user+".properties", text.String())
+			s.Write(side+"-"+user+".properties", text.String())
 		}
 		s.setSecret(side, "mm2", passwordOf("mm2"))
 	}
@@ -96,7 +96,7 @@ func newSecured(t *testing.T, sourceVersion, targetVersion string) *secured {
 	return s
 }
 
-func (s *secured) path(file string) string { return filepath.Join(s.dir, file) }
+func (s *secured) path(file string) string { return filepath.Join(s.Dir, file) }
 
 // login returns the properties of a client.
 func (s *secured) login(side, user, password string) map[string]string {
@@ -118,14 +118,14 @@ func (s *secured) login(side, user, password string) map[string]string {
 // setSecret stores the connectors' login to a cluster in the workers' config provider.
 func (s *secured) setSecret(side, user, password string) {
 	s.secrets[side] = s.login(side, user, password)["sasl.jaas.config"]
-	s.write("secrets", fmt.Sprintf("source=%s\ntarget=%s\nstore=%s\n", s.secrets[source], s.secrets[target], storePassword))
+	s.Write("secrets", fmt.Sprintf("source=%s\ntarget=%s\nstore=%s\n", s.secrets[source], s.secrets[target], storePassword))
 }
 
 // secret returns a reference to the workers' config provider.
 func (s *secured) secret(key string) string { return "${file:" + s.path("secrets") + ":" + key + "}" }
 
 func (s *secured) setTargetPasswords(passwords map[string]string) {
-	s.t.Helper()
+	s.T.Helper()
 	var commands [][]string
 	var changes []kadm.UpsertSCRAM
 	for user, password := range passwords {
@@ -133,13 +133,13 @@ func (s *secured) setTargetPasswords(passwords map[string]string) {
 		changes = append(changes, kadm.UpsertSCRAM{User: user, Mechanism: kadm.ScramSha512, Iterations: 4096, Password: password})
 	}
 	if s.Target.ZooKeeper != "" {
-		lab.RunScripts(s.t, commands...)
+		lab.RunScripts(s.T, commands...)
 		return
 	}
-	c := client(s.t, s.Target)
+	c := client(s.T, s.Target)
 	defer c.Close()
-	altered, err := kadm.NewClient(c).AlterUserSCRAMs(s.t.Context(), nil, changes)
-	must(s.t, cmp.Or(err, altered.Error()))
+	altered, err := kadm.NewClient(c).AlterUserSCRAMs(s.T.Context(), nil, changes)
+	must(s.T, cmp.Or(err, altered.Error()))
 }
 
 // configureUser returns the kafka-configs.sh command that gives a user a setting in ZooKeeper.
@@ -149,26 +149,26 @@ func configureUser(b *lab.Broker, user, setting string) []string {
 
 // allow runs kafka-acls.sh once for each list of flags.
 func (s *secured) allow(b *lab.Broker, user string, flags ...string) {
-	s.t.Helper()
+	s.T.Helper()
 	var commands [][]string
 	for _, some := range flags {
 		commands = append(commands, strings.Fields("kafka.admin.AclCommand --bootstrap-server "+b.Bootstrap+" --add --allow-principal User:"+user+" "+some))
 	}
-	lab.RunScripts(s.t, commands...)
+	lab.RunScripts(s.T, commands...)
 }
 
 // grant runs the output of the acls command in a shell, as the administrator.
 func (s *secured) grant(script string) {
-	s.t.Helper()
-	shell := exec.CommandContext(s.t.Context(), "bash", "-ec", `kafka-acls.sh() { local IFS=$'\t'; echo "kafka.admin.AclCommand$IFS$*"; }`+"\n"+script)
+	s.T.Helper()
+	shell := exec.CommandContext(s.T.Context(), "bash", "-ec", `kafka-acls.sh() { local IFS=$'\t'; echo "kafka.admin.AclCommand$IFS$*"; }`+"\n"+script)
 	shell.Env = append(os.Environ(), "SOURCE_ADMIN_PROPERTIES="+s.path("source-admin.properties"), "TARGET_ADMIN_PROPERTIES="+s.path("target-admin.properties"))
 	lines, err := shell.Output()
-	must(s.t, err)
+	must(s.T, err)
 	var commands [][]string
 	for line := range strings.Lines(string(lines)) {
 		commands = append(commands, strings.Split(strings.TrimSuffix(line, "\n"), "\t"))
 	}
-	lab.RunScripts(s.t, commands...)
+	lab.RunScripts(s.T, commands...)
 }
 
 func loginFlags(user string) []string {
@@ -177,14 +177,14 @@ func loginFlags(user string) []string {
 
 // startJobs follows the manual up to init. It grants the printed ACLs, and starts a worker with Connect's defaults, and the jobs.
 func (s *secured) startJobs(jobs ...*job) {
-	s.t.Helper()
+	s.T.Helper()
 	var topics []string
 	for _, j := range jobs {
 		topics = append(topics, j.From)
 	}
-	s.grant(s.run(0, append([]string{
+	s.grant(s.Run(0, append([]string{
 		"acls", "--topics", strings.Join(topics, ","), "--connect-group", "connect", "--connect-topics", "connect-configs,connect-offsets,connect-status",
-	}, loginFlags("tool")...)...).stdout)
+	}, loginFlags("tool")...)...).Stdout)
 
 	worker := lab.Properties{"config.providers": "file", "config.providers.file.class": "org.apache.kafka.common.config.provider.FileConfigProvider"}
 	login := s.login(target, "mm2", "")
@@ -196,9 +196,9 @@ func (s *secured) startJobs(jobs ...*job) {
 	}
 	maps.Copy(worker, s.workerSettings)
 	s.workerSettings = worker
-	s.Worker = s.StartWorker(s.t, lab.WorkerOptions{Group: "connect", Properties: worker, OffsetFlushInterval: time.Minute})
+	s.Worker = s.StartWorker(s.T, lab.WorkerOptions{Group: "connect", Properties: worker, OffsetFlushInterval: time.Minute})
 
-	s.flink = flinklab.StartSession(s.t, flinklab.Flink1Tables)
+	s.flink = flinklab.StartSession(s.T, flinklab.Flink1Tables)
 	for _, j := range jobs {
 		consumer := s.login(source, "flink", passwordOf("flink"))
 		maps.Copy(consumer, j.Consumer)
@@ -209,7 +209,7 @@ func (s *secured) startJobs(jobs ...*job) {
 			j.CheckpointInterval = 2 * time.Second
 		}
 		j.flink = &flink{Session: s.flink}
-		j.id = s.flink.Submit(s.t, j.Copy)
+		j.id = s.flink.Submit(s.T, j.Copy)
 	}
 	s.count(routesOf(jobs...))
 }
@@ -224,12 +224,12 @@ func (s *secured) initFlags(user string) []string {
 
 // describe writes the migrations of all jobs. None of them may need a waiver.
 func (s *secured) describe(jobs ...*job) {
-	s.t.Helper()
-	s.run(0, append([]string{"-f", directory, "init", "--all"}, s.initFlags("tool")...)...)
-	s.attest(filepath.Join(directory, "shared.yaml"))
-	s.write(filepath.Join(directory, "shared.yaml"), s.read(filepath.Join(directory, "shared.yaml"))+"window: 1s\n")
+	s.T.Helper()
+	s.Run(0, append([]string{"-f", directory, "init", "--all"}, s.initFlags("tool")...)...)
+	s.Attest(filepath.Join(directory, "shared.yaml"))
+	s.Write(filepath.Join(directory, "shared.yaml"), s.Read(filepath.Join(directory, "shared.yaml"))+"window: 1s\n")
 	if written, waivers := s.migrations(directory), s.waive(directory); len(written) != len(jobs) || waivers > 0 {
-		s.t.Fatalf("init has written %q with %d waivers, want a migration for each job and no waiver", written, waivers)
+		s.T.Fatalf("init has written %q with %d waivers, want a migration for each job and no waiver", written, waivers)
 	}
 }
 
@@ -238,38 +238,38 @@ func dirOf(j *job) string { return filepath.Join(directory, "copy-"+j.From) }
 
 // approval runs the dry run of a command, and returns the arguments that approve it.
 func (s *secured) approval(dir, command string) []string {
-	s.t.Helper()
-	return []string{"-f", dir, command, "--by", "li", "--approve", s.digest(s.run(0, "-f", dir, command, "--dry-run"))}
+	s.T.Helper()
+	return []string{"-f", dir, command, "--by", "li", "--approve", s.Digest(s.Run(0, "-f", dir, command, "--dry-run"))}
 }
 
 // checkCount requires every record of the routes exactly once.
 func (s *secured) checkCount(routes ...route) {
-	s.t.Helper()
+	s.T.Helper()
 	got := s.count(routes)
-	s.t.Logf("independent count: %+v", got)
+	s.T.Logf("independent count: %+v", got)
 	if got.duplicated+got.foreign > 0 {
-		s.t.Errorf("the independent count is %+v, want every record once", got)
+		s.T.Errorf("the independent count is %+v, want every record once", got)
 	}
 }
 
 // says requires texts in an output, and no password.
-func (s *secured) says(o output, texts ...string) {
-	s.t.Helper()
-	all := strings.Join(strings.Fields(o.stdout+" "+o.stderr), " ")
+func (s *secured) says(o lab.Output, texts ...string) {
+	s.T.Helper()
+	all := strings.Join(strings.Fields(o.Stdout+" "+o.Stderr), " ")
 	for _, text := range texts {
 		if !strings.Contains(all, text) {
-			s.t.Errorf("the output lacks %q", text)
+			s.T.Errorf("the output lacks %q", text)
 		}
 	}
 	if strings.Contains(all, "made-up-") {
-		s.t.Error("the output has a password")
+		s.T.Error("the output has a password")
 	}
 }
 
 // pausesIn returns the exact pauses that a cutover has printed, in seconds.
-func pausesIn(t testing.TB, o output) (pauses []float64) {
+func pausesIn(t testing.TB, o lab.Output) (pauses []float64) {
 	t.Helper()
-	for _, match := range regexp.MustCompile(`Copying paused for ([\d.]+) s`).FindAllStringSubmatch(o.stdout, -1) {
+	for _, match := range regexp.MustCompile(`Copying paused for ([\d.]+) s`).FindAllStringSubmatch(o.Stdout, -1) {
 		seconds, err := strconv.ParseFloat(match[1], 64)
 		must(t, err)
 		pauses = append(pauses, seconds)

@@ -26,23 +26,23 @@ func cutOverSecured(t *testing.T, sourceVersion, targetVersion string) (pauses [
 	s.prepare(tick, jobs...)
 	s.startJobs(jobs...)
 	s.describe(jobs...)
-	s.says(s.run(0, "-f", directory, "acls", "--missing"), "no missing ACLs")
+	s.says(s.Run(0, "-f", directory, "acls", "--missing"), "no missing ACLs")
 
-	done := s.run(0, s.approval(directory, "cutover")...)
+	done := s.Run(0, s.approval(directory, "cutover")...)
 	s.says(done)
 	if pauses = pausesIn(t, done); len(pauses) != len(jobs) {
 		t.Fatalf("the pauses are %v, want one for each job", pauses)
 	}
 	t.Logf("the pauses are %v s; the last job is exactly-once", pauses)
-	s.run(0, "-f", directory, "status")
+	s.Run(0, "-f", directory, "status")
 	s.checkCount(routesOf(jobs...)...)
 	if connectors := get[[]string](t, s.Worker.RESTURL+"/connectors"); len(connectors) != len(jobs) {
 		t.Errorf("the workers have the connectors %q, want one for each job", connectors)
 	}
 
-	s.edit(filepath.Join(dirOf(exactlyOnce), "migration.yaml"), "flushTimeout: 30s", "flushTimeout: 5s")
+	s.Edit(filepath.Join(dirOf(exactlyOnce), "migration.yaml"), "flushTimeout: 30s", "flushTimeout: 5s")
 	exactlyOnce.Restore = filepath.Join(t.TempDir(), "rollback")
-	s.says(s.run(0, "-f", dirOf(exactlyOnce), "rollback", "--rewrite-savepoint", exactlyOnce.Restore, "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted"))
+	s.says(s.Run(0, "-f", dirOf(exactlyOnce), "rollback", "--rewrite-savepoint", exactlyOnce.Restore, "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted"))
 	s.flink.Submit(t, exactlyOnce.Copy)
 	s.checkCount(routesOf(exactlyOnce)...)
 	return pauses[:3]

@@ -83,7 +83,7 @@ func (s *site) goThrough(t *testing.T, events []event) {
 		t.Run(event.name, func(t *testing.T) {
 			isRepaired = false
 			own := *s.stage
-			own.t = t
+			own.T = t
 			o := &operator{stage: &own, site: s, prometheus: prometheus{t, p.url}, began: began}
 			event.handle(o)
 			o.checkAlerts()
@@ -149,9 +149,9 @@ func (s *site) flags() []string { return append(s.clusterFlags(), "--connect", s
 
 // startJob runs a job on an in-memory Flink cluster of its own.
 func (s *stage) startJob(j *job, atLatest bool) *flinktest.Cluster {
-	cluster, err := flinktest.NewCluster(s.t.Context(), flinktest.Config{
+	cluster, err := flinktest.NewCluster(s.T.Context(), flinktest.Config{
 		Name: j.sources()[0], Source: []string{s.Source.Bootstrap}, Target: []string{s.Target.Bootstrap}, Topics: j.sources(),
-		SavepointDir: s.t.TempDir(), StartAtLatest: atLatest,
+		SavepointDir: s.T.TempDir(), StartAtLatest: atLatest,
 		Change: func(r *kgo.Record) bool {
 			if j.To != "" {
 				r.Topic = j.To
@@ -159,9 +159,9 @@ func (s *stage) startJob(j *job, atLatest bool) *flinktest.Cluster {
 			return true
 		},
 	})
-	must(s.t, err)
-	s.t.Cleanup(cluster.Close)
-	must(s.t, cluster.CatchUp(s.t.Context()))
+	must(s.T, err)
+	s.T.Cleanup(cluster.Close)
+	must(s.T, cluster.CatchUp(s.T.Context()))
 	return cluster
 }
 
@@ -181,22 +181,22 @@ func (s *site) cutOver(ledgerDuplicates int) {
 		s.flink[j.sources()[0]] = cluster
 		args = append(args, "--flink", cluster.URL)
 	}
-	s.run(0, append(args, s.flags()...)...)
+	s.Run(0, append(args, s.flags()...)...)
 	shared := filepath.Join(directory, "shared.yaml")
-	s.attest(shared)
-	s.edit(shared, "maxDuplicates: {value: ", "maxDuplicates: {value: 100000} # instead of ")
-	s.write(shared, s.read(shared)+"window: 1s\n")
+	s.Attest(shared)
+	s.Edit(shared, "maxDuplicates: {value: ", "maxDuplicates: {value: 100000} # instead of ")
+	s.Write(shared, s.Read(shared)+"window: 1s\n")
 	for _, file := range s.migrations(directory) {
-		s.edit(file, "flushTimeout: 30s", "flushTimeout: 2s")
+		s.Edit(file, "flushTimeout: 30s", "flushTimeout: 2s")
 	}
-	s.edit(fileOf("clicks"), "  isolation: {", "  rollbackWindow: {value: 1s}\n  isolation: {")
-	s.edit(fileOf("ledger"), "  isolation: {", fmt.Sprintf("  maxDuplicates: {value: %d}\n  isolation: {", ledgerDuplicates))
+	s.Edit(fileOf("clicks"), "  isolation: {", "  rollbackWindow: {value: 1s}\n  isolation: {")
+	s.Edit(fileOf("ledger"), "  isolation: {", fmt.Sprintf("  maxDuplicates: {value: %d}\n  isolation: {", ledgerDuplicates))
 	s.configure("payments", map[string]string{"tasks.max": "4"}) // so that both workers have some
-	s.run(0, "-f", directory, "cutover", "--by", "li", "--approve", s.digest(s.run(0, "-f", directory, "cutover", "--dry-run")))
+	s.Run(0, "-f", directory, "cutover", "--by", "li", "--approve", s.Digest(s.Run(0, "-f", directory, "cutover", "--dry-run")))
 }
 
 func (s *stage) deleteState(name string) {
-	must(s.t, os.RemoveAll(filepath.Join(s.dir, pathOf(name), "state")))
+	must(s.T, os.RemoveAll(filepath.Join(s.Dir, pathOf(name), "state")))
 }
 
 func (s *site) restartWatcher(flags ...string) {
@@ -208,11 +208,11 @@ func (s *site) restartWatcher(flags ...string) {
 
 // checkCount requires every record at least once.
 func (o *operator) checkCount() {
-	o.t.Helper()
+	o.T.Helper()
 	got := o.count(o.site.routes)
-	o.t.Logf("independent count: %d target topics, %+v", len(o.site.routes), got)
+	o.T.Logf("independent count: %d target topics, %+v", len(o.site.routes), got)
 	if got.foreign > 0 {
-		o.t.Errorf("the target has %d foreign records, want none", got.foreign)
+		o.T.Errorf("the target has %d foreign records, want none", got.foreign)
 	}
 }
 
@@ -225,20 +225,20 @@ func (o *operator) drain(topic string) {
 }
 
 func (o *operator) stopByHand(name string) {
-	must(o.t, o.site.connect.Stop(o.t.Context(), name))
-	_, err := o.site.connect.AwaitStopped(o.t.Context(), name)
-	must(o.t, err)
+	must(o.T, o.site.connect.Stop(o.T.Context(), name))
+	_, err := o.site.connect.AwaitStopped(o.T.Context(), name)
+	must(o.T, err)
 }
 
 func (o *operator) resumeByHand(name string) {
-	must(o.t, o.site.connect.Resume(o.t.Context(), name))
+	must(o.T, o.site.connect.Resume(o.T.Context(), name))
 	o.awaitTask(name, connectrest.StateRunning)
 }
 
 // awaitTask waits until Connect reports a task in a state.
 func (o *operator) awaitTask(name string, state connectrest.State) {
-	await(o.t, fmt.Sprintf("a %s task of %s", state, name), func() bool {
-		status, err := o.site.connect.Status(o.t.Context(), name)
+	await(o.T, fmt.Sprintf("a %s task of %s", state, name), func() bool {
+		status, err := o.site.connect.Status(o.T.Context(), name)
 		return err == nil && slices.ContainsFunc(status.Tasks, func(t connectrest.TaskStatus) bool { return t.State == state })
 	})
 }
@@ -254,34 +254,34 @@ func (o *operator) loseRecords(name string) {
 
 // resumeBehindEnd resumes the stopped connector of a topic's name so many offsets before the end of partition 0.
 func (o *operator) resumeBehindEnd(name string, behind int64) {
-	ends, err := o.site.source.ListEndOffsets(o.t.Context(), name)
-	must(o.t, err)
+	ends, err := o.site.source.ListEndOffsets(o.T.Context(), name)
+	must(o.T, err)
 	next, err := offsetmap.Next(ends[name][0].Offset - behind)
-	must(o.t, err)
+	must(o.T, err)
 	write, err := next.Write()
-	must(o.t, err)
+	must(o.T, err)
 	offsets, err := connectrest.MirrorSourceWrites("source", map[offsetmap.TopicPartition]offsetmap.Write{{Topic: name}: write})
-	must(o.t, err)
-	must(o.t, o.site.connect.AlterOffsetsInParts(o.t.Context(), name, offsets))
+	must(o.T, err)
+	must(o.T, o.site.connect.AlterOffsetsInParts(o.T.Context(), name, offsets))
 	o.resumeByHand(name)
 }
 
 func (o *operator) setTopicConfig(cluster *kadm.Client, topic, key, value string) {
-	altered, err := cluster.AlterTopicConfigs(o.t.Context(), []kadm.AlterConfig{{Name: key, Value: &value}}, topic)
-	must(o.t, err)
-	must(o.t, altered[0].Err)
+	altered, err := cluster.AlterTopicConfigs(o.T.Context(), []kadm.AlterConfig{{Name: key, Value: &value}}, topic)
+	must(o.T, err)
+	must(o.T, altered[0].Err)
 }
 
 func (o *operator) awaitConfig(name, key, value string) {
 	o.awaitStage(name, "proven")
-	if live := get[map[string]string](o.t, o.Worker.RESTURL+"/connectors/"+name+"/config"); live[key] != value {
-		o.t.Fatalf("%s has %s=%s, want %s", name, key, live[key], value)
+	if live := get[map[string]string](o.T, o.Worker.RESTURL+"/connectors/"+name+"/config"); live[key] != value {
+		o.T.Fatalf("%s has %s=%s, want %s", name, key, live[key], value)
 	}
 }
 
 func (o *operator) useFreshClone() {
 	o.wantHint("orders", 0, "")
-	refusal := o.run(3, "-f", fileOf("orders"), "cutover", "--dry-run")
+	refusal := o.Run(3, "-f", fileOf("orders"), "cutover", "--dry-run")
 	o.wantText(refusal, "connector orders")
 	o.wantText(refusal, "status")
 	o.configure("orders", map[string]string{"tasks.max": "2"})
@@ -290,10 +290,10 @@ func (o *operator) useFreshClone() {
 
 func (o *operator) renameMigration() {
 	o.move(pathOf("orders"), pathOf("shop"))
-	must(o.t, os.MkdirAll(filepath.Join(o.dir, pathOf("shop"), "state"), 0o700))
+	must(o.T, os.MkdirAll(filepath.Join(o.Dir, pathOf("shop"), "state"), 0o700))
 	o.awaitStage("shop", "proven")
-	o.wantText(o.run(3, "-f", fileOf("shop"), "cutover", "--dry-run"), "connector orders")
-	o.run(0, "-f", directory, "cutover", "--dry-run")
+	o.wantText(o.Run(3, "-f", fileOf("shop"), "cutover", "--dry-run"), "connector orders")
+	o.Run(0, "-f", directory, "cutover", "--dry-run")
 	o.wantHint("shop", 0, "")
 	o.deleteState("shop")
 	o.move(pathOf("shop"), pathOf("orders"))
@@ -301,12 +301,12 @@ func (o *operator) renameMigration() {
 }
 
 func (o *operator) copyMigration() {
-	backup := filepath.Join(o.dir, pathOf("orders.bak"))
-	must(o.t, os.CopyFS(backup, os.DirFS(filepath.Join(o.dir, pathOf("orders")))))
+	backup := filepath.Join(o.Dir, pathOf("orders.bak"))
+	must(o.T, os.CopyFS(backup, os.DirFS(filepath.Join(o.Dir, pathOf("orders")))))
 	o.awaitAlert("orders", "MirrorMigrationUnreadable")
 	o.awaitAlert("orders.bak", "MirrorMigrationUnreadable")
-	o.wantText(o.run(3, "-f", directory, "update", "--dry-run"), "both describe connector orders")
-	must(o.t, os.RemoveAll(backup))
+	o.wantText(o.Run(3, "-f", directory, "update", "--dry-run"), "both describe connector orders")
+	must(o.T, os.RemoveAll(backup))
 	o.awaitStage("orders", "proven")
 }
 
@@ -314,13 +314,13 @@ func (o *operator) loseFiles() {
 	misnamed := filepath.Join(pathOf("orders"), "migration.yml")
 	o.move(fileOf("orders"), misnamed)
 	o.awaitAlert("orders", "MirrorMigrationUnreadable")
-	o.wantText(o.run(3, "-f", directory, "status"), "no migration of the directory names it")
+	o.wantText(o.Run(3, "-f", directory, "status"), "no migration of the directory names it")
 	o.move(misnamed, fileOf("orders"))
 	o.awaitStage("orders", "proven")
 }
 
 func (o *operator) cancelRollback() {
-	o.run(0, "-f", fileOf("ledger"), "rollback")
+	o.Run(0, "-f", fileOf("ledger"), "rollback")
 	o.resumeByHand("ledger")
 	o.wantHint("ledger", 4, "update --dry-run --cancel-rollback")
 	o.awaitAlert("ledger", "MirrorMigrationFailed")
@@ -337,19 +337,19 @@ func (o *operator) recreateTopic() {
 	o.site.restartWatcher()
 	o.stopByHand("clicks")
 	o.tolerate("clicks", "MirrorConnectorStopped")
-	_, err := o.site.source.DeleteTopic(o.t.Context(), "clicks")
-	must(o.t, err)
-	createTopics(o.t, o.Source, "clicks")
+	_, err := o.site.source.DeleteTopic(o.T.Context(), "clicks")
+	must(o.T, err)
+	createTopics(o.T, o.Source, "clicks")
 	o.load.producer.PurgeTopicsFromProducing("clicks") // it remembers the old id
 	o.load.write(10_000, "clicks")
 	o.load.keepWriting(tick, "clicks")
 	o.resumeByHand("clicks")
 	o.awaitAlert("clicks", "MirrorProofFailed")
 	if proofs := o.prometheus.query(`flinkmm2_proof_records{migration="clicks"}`); proofs != nil {
-		o.t.Errorf("got %q, want no comparison after the rollback window", proofs)
+		o.T.Errorf("got %q, want no comparison after the rollback window", proofs)
 	}
 	if s := o.wantHint("clicks", 7, "update --dry-run --repair"); s.LastProof == "proven" {
-		o.t.Error("the status still calls the last proof proven")
+		o.T.Error("the status still calls the last proof proven")
 	}
 	o.followHints("clicks")
 	o.site.restartWatcher("--apply")
@@ -359,8 +359,8 @@ func (o *operator) recreateTopic() {
 // deleteTopic loses records of one topic, after the connector's other topic was deleted.
 func (o *operator) deleteTopic() {
 	o.drain("refunds")
-	_, err := o.site.source.DeleteTopic(o.t.Context(), "refunds")
-	must(o.t, err)
+	_, err := o.site.source.DeleteTopic(o.T.Context(), "refunds")
+	must(o.T, err)
 	o.awaitAlert("payments", "MirrorMigrationFailed")
 	o.wantHint("payments", 4, "update --dry-run")
 	o.loseRecords("payments")
@@ -399,22 +399,22 @@ func (o *operator) failTaskAlways() {
 
 // deleteConnector deletes the connector whose topic is renamed.
 func (o *operator) deleteConnector() {
-	_, err := call(o.t.Context(), http.MethodDelete, o.Worker.RESTURL+"/connectors/orders")
-	must(o.t, err)
+	_, err := call(o.T.Context(), http.MethodDelete, o.Worker.RESTURL+"/connectors/orders")
+	must(o.T, err)
 	o.awaitAlert("orders", "MirrorConnectorDeleted")
 	o.wantHint("orders", 4, "update --dry-run")
 	o.followHints("orders")
-	topics, err := o.site.target.ListTopics(o.t.Context())
-	must(o.t, err)
+	topics, err := o.site.target.ListTopics(o.T.Context())
+	must(o.T, err)
 	if topics.Has("orders") {
-		o.t.Error("the target has the topic orders, want only orders_dr")
+		o.T.Error("the target has the topic orders, want only orders_dr")
 	}
 }
 
 // initCopy writes a new copy outside the directory, as a branch that is not merged yet.
 func (o *operator) initCopy(name, start string, topics ...string) {
 	args := []string{"-f", filepath.Join(name, "migration.yaml"), "init", "--start", start, "--name", name, "--topics", strings.Join(topics, ",")}
-	o.run(0, append(args, o.site.flags()...)...)
+	o.Run(0, append(args, o.site.flags()...)...)
 }
 
 // startAndEndCopy starts a copy without a job, removes one of its topics, stops it for a while, and ends it.
@@ -429,14 +429,14 @@ func (o *operator) startAndEndCopy() {
 	o.drain("grants")
 	o.configure("audit", map[string]string{"topics": "audit"})
 	o.awaitAlert("audit", "MirrorUpdatePending")
-	o.addWaivers("audit", o.run(3, "-f", fileOf("audit"), "update", "--dry-run"))
+	o.addWaivers("audit", o.Run(3, "-f", fileOf("audit"), "update", "--dry-run"))
 	o.awaitConfig("audit", "topics", "audit")
 
 	o.setState("audit", "stopped")
 	o.awaitStage("audit", "suspended")
 	o.awaitSeries(fmt.Sprintf(`flinkmm2_stored_offset_age_seconds{migration="audit"} > %d`, 960/speedUp))
 	if pending := o.prometheus.query(`ALERTS{migration="audit"}`); pending != nil {
-		o.t.Errorf("the conditions of %q hold, want none for a connector that is stopped on purpose", pending)
+		o.T.Errorf("the conditions of %q hold, want none for a connector that is stopped on purpose", pending)
 	}
 	o.wantHint("audit", 0, "")
 	o.setTopicConfig(o.site.source, "audit", "retention.ms", "60000")
@@ -454,14 +454,14 @@ func (o *operator) startAndEndCopy() {
 // addTrimmedTopic adopts a connector that was created by hand with auto.offset.reset=latest. It would skip a new topic's records.
 func (o *operator) addTrimmedTopic() {
 	const reset = "source.consumer.auto.offset.reset"
-	createTopics(o.t, o.Source, "mails", "bounces")
-	createTopics(o.t, o.Target, "mails", "bounces")
+	createTopics(o.T, o.Source, "mails", "bounces")
+	createTopics(o.T, o.Target, "mails", "bounces")
 	o.initCopy("mails", "earliest", "mails")
 	file := filepath.Join("..", "mails")
 	o.configure(file, map[string]string{reset: "latest"})
-	config := decode[connectrest.Config](o.t, []byte(o.read(filepath.Join("mails", "connector.json"))))
-	_, err := o.site.connect.Create(o.t.Context(), connectrest.CreateRequest{Name: "mails", Config: config})
-	must(o.t, err)
+	config := decode[connectrest.Config](o.T, []byte(o.Read(filepath.Join("mails", "connector.json"))))
+	_, err := o.site.connect.Create(o.T.Context(), connectrest.CreateRequest{Name: "mails", Config: config})
+	must(o.T, err)
 	o.awaitTask("mails", connectrest.StateRunning)
 	o.move("mails", pathOf("mails"))
 	o.awaitStage("mails", "running")
@@ -472,14 +472,14 @@ func (o *operator) addTrimmedTopic() {
 
 	// The load numbers its records from zero again, so that the count does not need the deleted ones.
 	o.load.write(10*partitions, "bounces")
-	ends, err := o.site.source.ListEndOffsets(o.t.Context(), "bounces")
-	must(o.t, err)
-	_, err = o.site.source.DeleteRecords(o.t.Context(), ends.Offsets())
-	must(o.t, err)
+	ends, err := o.site.source.ListEndOffsets(o.T.Context(), "bounces")
+	must(o.T, err)
+	_, err = o.site.source.DeleteRecords(o.T.Context(), ends.Offsets())
+	must(o.T, err)
 	o.load.forget("bounces")
 	o.load.write(backlog, "bounces")
 	o.configure("mails", map[string]string{"topics": "mails,bounces"})
-	o.wantText(o.run(3, "-f", fileOf("mails"), "update", "--dry-run"), "would skip the records")
+	o.wantText(o.Run(3, "-f", fileOf("mails"), "update", "--dry-run"), "would skip the records")
 	o.configure("mails", map[string]string{reset: "earliest"})
 	o.awaitConfig("mails", "topics", "mails,bounces")
 	o.site.routes = append(o.site.routes, route{from: "mails", to: "mails"}, route{from: "bounces", to: "bounces"})
@@ -503,7 +503,7 @@ func (o *operator) setLogin(password string) {
 
 func (o *operator) useLogin() {
 	o.setLogin(password)
-	o.addWaivers("clicks", o.run(3, "-f", fileOf("clicks"), "update", "--dry-run")) // the program itself has no login for that address
+	o.addWaivers("clicks", o.Run(3, "-f", fileOf("clicks"), "update", "--dry-run")) // the program itself has no login for that address
 	o.awaitConfig("clicks", "source.cluster.sasl.mechanism", "PLAIN")
 }
 
@@ -511,14 +511,14 @@ func (o *operator) changePassword() {
 	o.useLogin()
 	o.site.restartWatcher()
 	o.setLogin("wrong-horse")
-	digest := o.digest(o.run(0, "-f", fileOf("clicks"), "update", "--dry-run"))
-	failure := o.run(6, "-f", fileOf("clicks"), "update", "--by", "li", "--approve", digest)
+	digest := o.Digest(o.Run(0, "-f", fileOf("clicks"), "update", "--dry-run"))
+	failure := o.Run(6, "-f", fileOf("clicks"), "update", "--by", "li", "--approve", digest)
 	o.wantText(failure, "login")
-	if failure.took > 30*time.Second {
-		o.t.Errorf("the update has failed after %s, want seconds", failure.took)
+	if failure.Took > 30*time.Second {
+		o.T.Errorf("the update has failed after %s, want seconds", failure.Took)
 	}
-	if strings.Contains(failure.stdout+failure.stderr, "-horse") {
-		o.t.Error("the update prints a password")
+	if strings.Contains(failure.Stdout+failure.Stderr, "-horse") {
+		o.T.Error("the update prints a password")
 	}
 	o.site.restartWatcher("--apply")
 	o.awaitAlert("clicks", "MirrorUpdatePending")
@@ -530,7 +530,7 @@ func (o *operator) restartOldJob() {
 	cluster := o.startJob(&job{Copy: flinklab.Copy{From: "orders", To: "orders_dr"}}, true)
 	o.awaitAlert("orders", "MirrorOtherWriter")
 	if s := o.wantHint("orders", 4, "watch"); s.LastProof == "proven" {
-		o.t.Error("the status still calls the last proof proven")
+		o.T.Error("the status still calls the last proof proven")
 	}
 	cluster.Cancel()
 	o.awaitRounds(1)
@@ -539,11 +539,11 @@ func (o *operator) restartOldJob() {
 
 // follower returns the worker that does not lead the group.
 func (o *operator) follower() *lab.Worker {
-	groups, err := o.site.target.DescribeGroups(o.t.Context(), o.Worker.Group)
-	must(o.t, err)
+	groups, err := o.site.target.DescribeGroups(o.T.Context(), o.Worker.Group)
+	must(o.T, err)
 	assignment, isConnect := groups[o.Worker.Group].Members[0].Assigned.AsConnect()
 	if !isConnect {
-		o.t.Fatal("the workers' group has no assignment")
+		o.T.Fatal("the workers' group has no assignment")
 	}
 	if strings.TrimSuffix(assignment.LeaderURL, "/") == o.Worker.RESTURL {
 		return o.site.second
@@ -554,8 +554,8 @@ func (o *operator) follower() *lab.Worker {
 // killWorker stalls every connector that has a task on one worker. It spares the leader, whose tasks would be moved without a delay.
 func (o *operator) killWorker() {
 	worker := o.follower()
-	all, err := o.site.connect.ListConnectors(o.t.Context())
-	must(o.t, err)
+	all, err := o.site.connect.ListConnectors(o.T.Context())
+	must(o.T, err)
 	var stalled []string
 	for name, c := range all {
 		if slices.ContainsFunc(c.Status.Tasks, func(t connectrest.TaskStatus) bool { return "http://"+t.WorkerID == worker.RESTURL }) {
@@ -564,23 +564,23 @@ func (o *operator) killWorker() {
 		}
 	}
 	if len(stalled) == 0 {
-		o.t.Fatal("the worker has no task")
+		o.T.Fatal("the worker has no task")
 	}
-	worker.Kill(o.t)
+	worker.Kill(o.T)
 	o.logRoundsUntil(fmt.Sprintf(`count(flinkmm2_failure{reason="stalled"}) == %d`, len(stalled)))
-	o.wantText(o.run(6, "-f", fileOf(stalled[0]), "status"), "worker")
+	o.wantText(o.Run(6, "-f", fileOf(stalled[0]), "status"), "worker")
 	for _, name := range stalled {
 		o.awaitAlert(name, "MirrorCopyStalled")
 	}
-	worker.Start(o.t)
+	worker.Start(o.T)
 	for _, name := range stalled {
 		o.awaitStage(name, "proven")
 	}
 }
 
 func (o *operator) killAllWorkers() {
-	o.Worker.Kill(o.t)
-	o.site.second.Kill(o.t)
+	o.Worker.Kill(o.T)
+	o.site.second.Kill(o.T)
 	files := o.migrations(directory)
 	o.logRoundsUntil(fmt.Sprintf(`sum(flinkmm2_unreadable) == %d`, len(files)))
 	for _, file := range files {
@@ -589,17 +589,17 @@ func (o *operator) killAllWorkers() {
 		o.tolerate(name, lagAlerts...)
 		o.tolerate(name, "ConnectRequestsFail")
 	}
-	o.Worker.Start(o.t)
-	o.site.second.Start(o.t)
+	o.Worker.Start(o.T)
+	o.site.second.Start(o.T)
 	o.checkCount()
 }
 
 // logRoundsUntil waits until an expression selects a series, and logs how many rounds have ended meanwhile.
 func (o *operator) logRoundsUntil(expression string) {
-	o.t.Helper()
+	o.T.Helper()
 	began := time.Now()
 	o.awaitSeries(expression)
 	took := time.Since(began)
 	rounds := o.prometheus.labels(fmt.Sprintf(`count_values("n", changes(flinkmm2_round_timestamp_seconds[%dms]))`, (took + time.Second).Milliseconds()))
-	o.t.Logf("%s holds after %.1f s and %s rounds", expression, took.Seconds(), rounds[0]["n"])
+	o.T.Logf("%s holds after %.1f s and %s rounds", expression, took.Seconds(), rounds[0]["n"])
 }

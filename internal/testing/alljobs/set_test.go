@@ -77,8 +77,8 @@ func TestAllJobsAndLifeAfterTheCutover(t *testing.T) {
 
 // start returns when every job has copied its backlog. The savepoints of Flink 1.20 go to an S3 server.
 func (f *fleet) start() {
-	s3 := lab.StartS3(f.t)
-	f.env = s3.Env()
+	s3 := lab.StartS3(f.T)
+	f.Env = s3.Env()
 	f.prepare(time.Second, f.jobs...)
 	clusters := map[string]*flink{}
 	for _, j := range f.jobs {
@@ -123,7 +123,7 @@ func (f *fleet) onStop(jobID string, send func()) {
 		}
 	}
 	if running, err := f.runningConnectors(); err != nil || running != want {
-		f.t.Errorf("%d connectors run at the stop of job %s (%v), want the %d of all jobs that were stopped before", running, jobID, err, want)
+		f.T.Errorf("%d connectors run at the stop of job %s (%v), want the %d of all jobs that were stopped before", running, jobID, err, want)
 	}
 	f.stopped = append(f.stopped, jobID)
 	send()
@@ -134,8 +134,8 @@ func (f *fleet) onStop(jobID string, send func()) {
 
 // cutOver replaces the jobs with three commands. The last one is killed, and repeated.
 func (f *fleet) cutOver() {
-	t := f.t
-	if listed := f.initAll(directory, f.flinks...).stdout; !strings.Contains(listed, "copy-logins") {
+	t := f.T
+	if listed := f.initAll(directory, f.flinks...).Stdout; !strings.Contains(listed, "copy-logins") {
 		t.Error("init does not list the filter")
 	}
 	want := 0
@@ -146,16 +146,16 @@ func (f *fleet) cutOver() {
 		t.Fatalf("init has written %d migrations, want %d: %q", len(written), want, written)
 	}
 	shared := filepath.Join(directory, "shared.yaml")
-	edited := f.attest(shared)
+	edited := f.Attest(shared)
 	t.Logf("%d jobs, %d migrations, %d edited lines, %d prepared waivers", len(f.jobs), want, edited, f.waive(directory))
 	if edited != 3 {
 		t.Errorf("%d lines were edited, want 3", edited)
 	}
 	if !*twenty {
-		f.write(shared, f.read(shared)+"window: 1s\n")
+		f.Write(shared, f.Read(shared)+"window: 1s\n")
 	}
 
-	approve := []string{"-f", directory, "cutover", "--by", "li", "--approve", f.digest(f.run(0, "-f", directory, "cutover", "--dry-run"))}
+	approve := []string{"-f", directory, "cutover", "--by", "li", "--approve", f.Digest(f.Run(0, "-f", directory, "cutover", "--dry-run"))}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	gone := make(chan struct{})
@@ -167,9 +167,9 @@ func (f *fleet) cutOver() {
 	f.mu.Unlock()
 	func() {
 		defer close(gone)
-		f.runUntil(ctx, killed, approve...)
+		f.RunUntil(ctx, lab.Killed, approve...)
 	}()
-	f.run(0, approve...)
+	f.Run(0, approve...)
 
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -186,35 +186,35 @@ func (f *fleet) cutOver() {
 }
 
 func (f *fleet) checkStatus() {
-	table := f.run(0, "-f", directory, "status").stdout
+	table := f.Run(0, "-f", directory, "status").Stdout
 	for _, file := range f.migrations(directory) {
 		if name := filepath.Base(filepath.Dir(file)); !strings.Contains(table, "\n"+name+" ") {
-			f.t.Errorf("status has no line for %s", name)
+			f.T.Errorf("status has no line for %s", name)
 		}
 	}
 }
 
 // checkCount requires every record exactly once. It first writes to every source, also the idle one.
 func (f *fleet) checkCount(when string) {
-	f.t.Helper()
+	f.T.Helper()
 	for _, r := range f.routes {
 		f.load.write(partitions, r.from)
 	}
 	got := f.count(f.routes)
-	f.t.Logf("independent count %s: %d target topics, %+v", when, len(f.routes), got)
+	f.T.Logf("independent count %s: %d target topics, %+v", when, len(f.routes), got)
 	if got.duplicated+got.foreign > 0 {
-		f.t.Errorf("%s, the target has %d duplicated and %d foreign records, want none", when, got.duplicated, got.foreign)
+		f.T.Errorf("%s, the target has %d duplicated and %d foreign records, want none", when, got.duplicated, got.foreign)
 	}
 }
 
 // configure changes a migration's connector.json.
 func (s *stage) configure(name string, changed map[string]string) {
 	file := filepath.Join(directory, name, "connector.json")
-	config := decode[map[string]string](s.t, []byte(s.read(file)))
+	config := decode[map[string]string](s.T, []byte(s.Read(file)))
 	maps.Copy(config, changed)
 	text, err := json.MarshalIndent(config, "", "  ")
-	must(s.t, err)
-	s.write(file, string(text))
+	must(s.T, err)
+	s.Write(file, string(text))
 }
 
 // update changes the settings of two connectors, and adds a topic to a third. One of them is rolled back later.
@@ -222,7 +222,7 @@ func (f *fleet) update() {
 	added := &job{Copy: flinklab.Copy{From: "clicks-asia"}}
 	f.prepare(time.Second, added)
 	f.routes = append(f.routes, routesOf(added)...)
-	topics := decode[map[string]string](f.t, []byte(f.read(filepath.Join(directory, "copy-clicks", "connector.json"))))["topics"]
+	topics := decode[map[string]string](f.T, []byte(f.Read(filepath.Join(directory, "copy-clicks", "connector.json"))))["topics"]
 	changes := map[string]map[string]string{
 		"copy-orders":   {"tasks.max": "2", "producer.override.compression.type": "zstd"},
 		"copy-payments": {"emit.offset-syncs.enabled": "true", "offset-syncs.topic.replication.factor": "1"},
@@ -231,12 +231,12 @@ func (f *fleet) update() {
 	for name, changed := range changes {
 		f.configure(name, changed)
 	}
-	f.run(0, "-f", directory, "update", "--by", "li", "--approve", f.digest(f.run(0, "-f", directory, "update", "--dry-run")))
+	f.Run(0, "-f", directory, "update", "--by", "li", "--approve", f.Digest(f.Run(0, "-f", directory, "update", "--dry-run")))
 	for name, changed := range changes {
-		live := get[map[string]string](f.t, f.Worker.RESTURL+"/connectors/"+name+"/config")
+		live := get[map[string]string](f.T, f.Worker.RESTURL+"/connectors/"+name+"/config")
 		for key, value := range changed {
 			if live[key] != value {
-				f.t.Errorf("%s has %s=%s after the update, want %s", name, key, live[key], value)
+				f.T.Errorf("%s has %s=%s after the update, want %s", name, key, live[key], value)
 			}
 		}
 	}
@@ -245,7 +245,7 @@ func (f *fleet) update() {
 // rollBack writes a savepoint beside the job's final one on the S3 server, and restores the job from it.
 func (f *fleet) rollBack(j *job) {
 	dir := filepath.Join(directory, "copy-"+j.From)
-	f.edit(filepath.Join(dir, "migration.yaml"), "flushTimeout: 30s", "flushTimeout: 5s") // the worker's; the rollback waits this long
+	f.Edit(filepath.Join(dir, "migration.yaml"), "flushTimeout: 30s", "flushTimeout: 5s") // the worker's; the rollback waits this long
 	type checkpoints struct {
 		Latest struct {
 			Savepoint struct {
@@ -253,23 +253,23 @@ func (f *fleet) rollBack(j *job) {
 			}
 		}
 	}
-	final := get[checkpoints](f.t, j.flink.URL+"/jobs/"+j.id+"/checkpoints").Latest.Savepoint.Path
+	final := get[checkpoints](f.T, j.flink.URL+"/jobs/"+j.id+"/checkpoints").Latest.Savepoint.Path
 	if !strings.HasPrefix(final, "s3://") {
-		f.t.Fatalf("the final savepoint is %q, want one on the S3 server", final)
+		f.T.Fatalf("the final savepoint is %q, want one on the S3 server", final)
 	}
 	j.Restore = final + "-rollback"
-	f.run(0, "-f", dir, "rollback", "--rewrite-savepoint", j.Restore, "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted")
+	f.Run(0, "-f", dir, "rollback", "--rewrite-savepoint", j.Restore, "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted")
 	f.submit(j.flink, j)
 }
 
 // awaitQuiet waits for a whole new round of the watching process. No alert's condition may hold afterwards.
 func (f *fleet) awaitQuiet(p prometheus, when string) {
-	f.t.Helper()
+	f.T.Helper()
 	for range 2 { // the first round may have begun earlier
 		p.await("a round", fmt.Sprintf("flinkmm2_round_timestamp_seconds > %d", time.Now().Unix()))
 	}
 	time.Sleep(time.Second) // one evaluation of the rules
 	if pending := p.query(alerts); pending != nil {
-		f.t.Errorf("%s, the conditions of these false alerts hold: %q", when, pending)
+		f.T.Errorf("%s, the conditions of these false alerts hold: %q", when, pending)
 	}
 }

@@ -3,10 +3,8 @@
 package alljobs
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -15,11 +13,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
@@ -28,31 +26,24 @@ var (
 	hold    = flag.Bool("alljobs.hold", false, "at the end, keep the servers running until the file that is named in the output is removed")
 )
 
-// patience limits every wait for a server or the program.
+// patience limits every wait for a server.
 const patience = 5 * time.Minute
 
-// A stage holds the servers, the load, and the directory in which the user runs the program.
+var await = harness.Waiter{Patience: patience, Every: 250 * time.Millisecond}.Await
+
+// A stage is a site with a load on its source.
 type stage struct {
-	*lab.Lab
-	t       testing.TB
-	load    *load
-	program string
-	dir     string
-	env     []string // added to the program's environment
+	lab.Site
+	load *load
 }
 
 func newStage(t testing.TB, o lab.Options) *stage {
 	t.Helper()
-	s := &stage{t: t, program: *program, dir: t.TempDir()}
-	if s.program == "" {
-		s.program = filepath.Join(t.TempDir(), "flinkmm2")
-		if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", s.program, "../../../cmd/flinkmm2").CombinedOutput(); err != nil {
-			t.Fatalf("go build: %v\n%s", err, out)
-		}
+	s := lab.StartSite(t, o)
+	if *program != "" {
+		s.Program = *program
 	}
-	s.Lab = lab.Start(t, o)
-	s.load = startLoad(t, s.Source)
-	return s
+	return &stage{Site: s, load: startLoad(t, s.Source)}
 }
 
 // holdServers must be deferred, because the load ends before the cleanups run.
@@ -60,8 +51,8 @@ func (s *stage) holdServers() {
 	if !*hold {
 		return
 	}
-	file := filepath.Join(s.dir, "hold")
-	must(s.t, os.WriteFile(file, []byte(strings.Join(s.env, "\n")), 0o600))
+	file := filepath.Join(s.Dir, "hold")
+	must(s.T, os.WriteFile(file, []byte(strings.Join(s.Env, "\n")), 0o600))
 	fmt.Printf("The servers keep running until you remove %s\n", file)
 	for _, err := os.Stat(file); err == nil; _, err = os.Stat(file) {
 		time.Sleep(time.Second)
@@ -72,15 +63,6 @@ func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
-	}
-}
-
-func await(t testing.TB, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); !done(); time.Sleep(250 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited %s for %s", patience, what)
-		}
 	}
 }
 
@@ -123,59 +105,6 @@ func freeAddress(t testing.TB) string {
 	must(t, err)
 	defer l.Close()
 	return l.Addr().String()
-}
-
-// An output is what one run of the program printed, and how long it took.
-type output struct {
-	stdout, stderr string
-	took           time.Duration
-	status         int
-}
-
-const (
-	// killed is the exit status of a process that was ended by a signal.
-	killed = -1
-	// anyStatus makes run accept every exit status.
-	anyStatus = -2
-)
-
-func (s *stage) command(ctx context.Context, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, s.program, args...)
-	cmd.Dir = s.dir
-	cmd.Env = append(os.Environ(), s.env...)
-	return cmd
-}
-
-// run runs the program, and fails the test unless it exits with the status.
-func (s *stage) run(status int, args ...string) output {
-	s.t.Helper()
-	return s.runUntil(s.t.Context(), status, args...)
-}
-
-// runUntil is like run, and sends SIGKILL when the context ends.
-func (s *stage) runUntil(ctx context.Context, status int, args ...string) output {
-	s.t.Helper()
-	ctx, cancel := context.WithTimeout(ctx, 2*patience)
-	defer cancel()
-	var stdout, stderr bytes.Buffer
-	cmd := s.command(ctx, args...)
-	cmd.Stdout = &stdout
-	cmd.Stderr = &stderr
-	began := time.Now()
-	err := cmd.Run()
-	took := time.Since(began)
-	if _, exited := errors.AsType[*exec.ExitError](err); !exited {
-		must(s.t, err)
-	}
-	transcript := fmt.Sprintf("$ flinkmm2 %s (%.1f s)\n%s%s", strings.Join(args, " "), took.Seconds(), &stdout, &stderr)
-	got := cmd.ProcessState.ExitCode()
-	if got != status && status != anyStatus {
-		s.t.Fatalf("exit status %d, want %d\n%s", got, status, transcript)
-	}
-	if _, isTest := s.t.(*testing.T); isTest { // a benchmark always prints its log
-		s.t.Log(transcript)
-	}
-	return output{stdout.String(), stderr.String(), took, got}
 }
 
 // A daemon is a process that runs until it is stopped or the test ends.
@@ -232,31 +161,31 @@ func (d *daemon) running() bool {
 
 // watch starts watch --follow on a directory, and returns the address of its metrics.
 func (s *stage) watch(dir string, every time.Duration) (*daemon, string) {
-	s.t.Helper()
-	address := freeAddress(s.t)
+	s.T.Helper()
+	address := freeAddress(s.T)
 	return s.watchAt(address, dir, every), address
 }
 
 // watchAt starts watch --follow with further flags, and returns when it serves metrics at the address.
 func (s *stage) watchAt(address, dir string, every time.Duration, flags ...string) *daemon {
-	s.t.Helper()
+	s.T.Helper()
 	args := []string{"-f", dir, "watch", "--follow", "--every", every.String(), "--metrics-addr", address}
-	watcher := startDaemon(s.t, func(ctx context.Context) *exec.Cmd {
-		return s.command(ctx, append(args, flags...)...)
+	watcher := startDaemon(s.T, func(ctx context.Context) *exec.Cmd {
+		return s.Command(ctx, append(args, flags...)...)
 	})
-	await(s.t, "the metrics of watch", func() bool {
-		_, err := call(s.t.Context(), http.MethodGet, "http://"+address+"/metrics")
+	await(s.T, "the metrics of watch", func() bool {
+		_, err := call(s.T.Context(), http.MethodGet, "http://"+address+"/metrics")
 		return err == nil || !watcher.running()
 	})
 	if !watcher.running() {
-		s.t.Fatal("the watching process has ended")
+		s.T.Fatal("the watching process has ended")
 	}
 	return watcher
 }
 
 // initAll runs init --all on the Flink clusters. Further flags can follow their URLs.
-func (s *stage) initAll(dir string, flinks ...string) output {
-	s.t.Helper()
+func (s *stage) initAll(dir string, flinks ...string) lab.Output {
+	s.T.Helper()
 	args := []string{"-f", dir, "init", "--all"}
 	for _, url := range flinks {
 		if strings.HasPrefix(url, "http") {
@@ -264,77 +193,29 @@ func (s *stage) initAll(dir string, flinks ...string) output {
 		}
 		args = append(args, url)
 	}
-	return s.run(0, append(args, s.clusterFlags()...)...)
+	return s.Run(0, append(args, s.clusterFlags()...)...)
 }
 
 func (s *stage) clusterFlags() []string {
 	return []string{"--source-bootstrap", s.Source.Bootstrap, "--target-bootstrap", s.Target.Bootstrap, "--connect", s.Worker.RESTURL}
 }
 
-// attest fills in the attestations that init leaves open, and returns how many lines it has changed.
-func (s *stage) attest(file string) int {
-	s.t.Helper()
-	return s.edit(file, `by: ""`, "by: li", "autoRestartOff: {value: false}", "autoRestartOff: {value: true}", "# maxDuplicates:", "maxDuplicates:")
-}
-
 // waive uncomments the waivers that init has prepared in a directory, and returns their number.
 func (s *stage) waive(dir string) (waivers int) {
-	s.t.Helper()
+	s.T.Helper()
 	for _, file := range s.migrations(dir) {
-		s.edit(file, "# accept:", "accept:")
-		waivers += s.edit(file, "#   - {check:", "  - {check:")
+		waivers += s.Waive(file)
 	}
 	return waivers
 }
 
 // migrations returns the migration files of a directory, relative to the user's directory.
 func (s *stage) migrations(dir string) []string {
-	s.t.Helper()
-	files, err := filepath.Glob(filepath.Join(s.dir, dir, "*", "migration.yaml"))
-	must(s.t, err)
+	s.T.Helper()
+	files, err := filepath.Glob(filepath.Join(s.Dir, dir, "*", "migration.yaml"))
+	must(s.T, err)
 	for i, file := range files {
-		files[i] = strings.TrimPrefix(file, s.dir+string(filepath.Separator))
+		files[i] = strings.TrimPrefix(file, s.Dir+string(filepath.Separator))
 	}
 	return files
-}
-
-func (s *stage) read(file string) string {
-	s.t.Helper()
-	text, err := os.ReadFile(filepath.Join(s.dir, file))
-	must(s.t, err)
-	return string(text)
-}
-
-// write replaces a file in one step, because the watching process may read it at any time.
-func (s *stage) write(file, text string) {
-	s.t.Helper()
-	path := filepath.Join(s.dir, file)
-	must(s.t, os.WriteFile(path+".new", []byte(text), 0o600))
-	must(s.t, os.Rename(path+".new", path))
-}
-
-// edit replaces old with new strings in a file, and returns how many lines it has changed.
-func (s *stage) edit(file string, oldAndNew ...string) (edited int) {
-	s.t.Helper()
-	replacer := strings.NewReplacer(oldAndNew...)
-	lines := strings.Split(s.read(file), "\n")
-	for i, line := range lines {
-		if lines[i] = replacer.Replace(line); lines[i] != line {
-			edited++
-		}
-	}
-	s.write(file, strings.Join(lines, "\n"))
-	return edited
-}
-
-var approvalHint = regexp.MustCompile(`--approve (sha256:[0-9a-f]{64})`)
-
-// digest returns the digest that the program's last hint asks the user to approve.
-func (s *stage) digest(o output) string {
-	s.t.Helper()
-	found := approvalHint.FindAllStringSubmatch(o.stderr, -1)
-	if found == nil {
-		s.t.Fatalf("the program does not say what to approve:\n%s", o.stderr)
-	}
-	return found[len(found)-1][1]
 }

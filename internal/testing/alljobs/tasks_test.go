@@ -33,45 +33,45 @@ func TestTasksOfAnOperator(t *testing.T) {
 	} {
 		t.Run(task.name, func(t *testing.T) {
 			own := *s.stage
-			own.t = t
+			own.T = t
 			task.handle(&operator{stage: &own, site: s})
 		})
 	}
 }
 
 // approve runs the dry run of a command, and approves its digest. It returns the output of the dry run.
-func (o *operator) approve(name string, command ...string) output {
-	o.t.Helper()
+func (o *operator) approve(name string, command ...string) lab.Output {
+	o.T.Helper()
 	args := append([]string{"-f", fileOf(name)}, command...)
-	draft := o.run(0, append(args, "--dry-run")...)
-	o.run(0, append(args, "--by", "li", "--approve", o.digest(draft))...)
+	draft := o.Run(0, append(args, "--dry-run")...)
+	o.Run(0, append(args, "--by", "li", "--approve", o.Digest(draft))...)
 	return draft
 }
 
 // wantExactCopy requires each record of the topics exactly once.
 func (o *operator) wantExactCopy(topics ...string) {
-	o.t.Helper()
+	o.T.Helper()
 	for _, topic := range topics {
 		got := o.count([]route{{from: topic, to: topic}})
-		if o.t.Logf("independent count of %s: %+v", topic, got); got.duplicated+got.foreign > 0 {
-			o.t.Errorf("%s has %+v, want no other record", topic, got)
+		if o.T.Logf("independent count of %s: %+v", topic, got); got.duplicated+got.foreign > 0 {
+			o.T.Errorf("%s has %+v, want no other record", topic, got)
 		}
 	}
 }
 
 func (o *operator) skipRecord() {
 	o.setTopicConfig(o.site.source, "orders", "max.message.bytes", "9000000")
-	producer := client(o.t, o.Source, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(9_000_000))
+	producer := client(o.T, o.Source, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(9_000_000))
 	defer producer.Close()
 	large := &kgo.Record{Topic: "orders", Value: make([]byte, 8_000_000)}
-	must(o.t, producer.ProduceSync(o.t.Context(), large).FirstErr())
+	must(o.T, producer.ProduceSync(o.T.Context(), large).FirstErr())
 	o.awaitTask("orders", connectrest.StateFailed)
-	o.wantText(o.run(anyStatus, "-f", fileOf("orders"), "status"), "update --dry-run --repair")
-	o.addWaivers("orders", o.run(3, "-f", fileOf("orders"), "update", "--dry-run", "--repair"))
+	o.wantText(o.Run(lab.AnyStatus, "-f", fileOf("orders"), "status"), "update --dry-run --repair")
+	o.addWaivers("orders", o.Run(3, "-f", fileOf("orders"), "update", "--dry-run", "--repair"))
 	o.approve("orders", "update", "--repair")
-	o.run(0, "-f", fileOf("orders"), "watch", "--from-start")
-	o.wantText(o.run(0, "-f", fileOf("orders"), "status"), fmt.Sprint("orders-0@", large.Offset))
-	o.wantText(o.run(0, "-f", directory, "status"), "accepted loss: 1 offset")
+	o.Run(0, "-f", fileOf("orders"), "watch", "--from-start")
+	o.wantText(o.Run(0, "-f", fileOf("orders"), "status"), fmt.Sprint("orders-0@", large.Offset))
+	o.wantText(o.Run(0, "-f", directory, "status"), "accepted loss: 1 offset")
 	o.checkCount()
 }
 
@@ -82,16 +82,16 @@ func (o *operator) skipInsideBatch() {
 	o.setTopicConfig(o.site.target, name, "cleanup.policy", "compact")
 	o.stopByHand(name)
 	o.load.write(10, name)
-	must(o.t, o.load.producer.ProduceSync(o.t.Context(), &kgo.Record{Topic: name, Value: []byte(`{"id": 0, "name": "an order without a customer"}`)}).FirstErr())
+	must(o.T, o.load.producer.ProduceSync(o.T.Context(), &kgo.Record{Topic: name, Value: []byte(`{"id": 0, "name": "an order without a customer"}`)}).FirstErr())
 	o.load.write(10, name)
-	must(o.t, o.site.connect.Resume(o.t.Context(), name))
+	must(o.T, o.site.connect.Resume(o.T.Context(), name))
 	o.awaitTask(name, connectrest.StateFailed)
-	o.wantText(o.run(0, "-f", fileOf(name), "update", "--dry-run", "--repair"), "batch.size to 0")
+	o.wantText(o.Run(0, "-f", fileOf(name), "update", "--dry-run", "--repair"), "batch.size to 0")
 	o.configure(name, map[string]string{"producer.override.batch.size": "0", "producer.override.compression.type": "none"})
-	digest := o.digest(o.run(0, "-f", fileOf(name), "update", "--dry-run", "--repair"))
+	digest := o.Digest(o.Run(0, "-f", fileOf(name), "update", "--dry-run", "--repair"))
 	// The failed task or the gap may show first.
-	o.wantText(o.run(anyStatus, "-f", fileOf(name), "update", "--by", "li", "--approve", digest, "--repair"), "update --dry-run --repair")
-	o.addWaivers(name, o.run(3, "-f", fileOf(name), "update", "--dry-run", "--repair"))
+	o.wantText(o.Run(lab.AnyStatus, "-f", fileOf(name), "update", "--by", "li", "--approve", digest, "--repair"), "update --dry-run --repair")
+	o.addWaivers(name, o.Run(3, "-f", fileOf(name), "update", "--dry-run", "--repair"))
 	o.approve(name, "update", "--repair")
 	o.checkCount()
 }
@@ -99,48 +99,48 @@ func (o *operator) skipInsideBatch() {
 // rotateSecret moves a login into a config provider, and replaces it there. Its worker is one that compares task configs by their resolved values.
 func (o *operator) rotateSecret() {
 	const name, key = "mails", "source.cluster.sasl.jaas.config"
-	worker := o.StartWorker(o.t, lab.WorkerOptions{Version: "3.6.2", Group: "with-provider", OffsetFlushInterval: round, Properties: lab.Properties{
+	worker := o.StartWorker(o.T, lab.WorkerOptions{Version: "3.6.2", Group: "with-provider", OffsetFlushInterval: round, Properties: lab.Properties{
 		"config.providers": "file", "config.providers.file.class": "org.apache.kafka.common.config.provider.FileConfigProvider",
 	}})
 	login := func(user string) string {
 		return fmt.Sprintf(`org.apache.kafka.common.security.plain.PlainLoginModule required username=%q password=%q;`, user, password)
 	}
 	o.prepare(tick, &job{Copy: flinklab.Copy{From: name}})
-	o.run(0, "-f", fileOf(name), "init", "--start", "earliest", "--name", name, "--topics", name,
+	o.Run(0, "-f", fileOf(name), "init", "--start", "earliest", "--name", name, "--topics", name,
 		"--source-bootstrap", o.Source.Bootstrap, "--target-bootstrap", o.Target.Bootstrap, "--connect", worker.RESTURL)
-	defer func() { must(o.t, os.RemoveAll(filepath.Join(o.dir, pathOf(name)))) }() // its worker ends too
+	defer func() { must(o.T, os.RemoveAll(filepath.Join(o.Dir, pathOf(name)))) }() // its worker ends too
 	o.configure(name, map[string]string{
 		"source.cluster.bootstrap.servers": o.Source.Login, "source.cluster.security.protocol": "SASL_PLAINTEXT", "source.cluster.sasl.mechanism": "PLAIN", key: login("mm2"),
 	})
-	o.addWaivers(name, o.run(3, "-f", fileOf(name), "update", "--dry-run")) // the program itself has no login for that address
+	o.addWaivers(name, o.Run(3, "-f", fileOf(name), "update", "--dry-run")) // the program itself has no login for that address
 	o.approve(name, "update")
 
-	o.write("secrets", "login="+login("unknown"))
-	o.configure(name, map[string]string{key: "${file:" + filepath.Join(o.dir, "secrets") + ":login}"})
-	o.run(6, "-f", fileOf(name), "update", "--by", "li", "--approve", o.digest(o.run(0, "-f", fileOf(name), "update", "--dry-run")))
-	o.write("secrets", "login="+login("mm2"))
+	o.Write("secrets", "login="+login("unknown"))
+	o.configure(name, map[string]string{key: "${file:" + filepath.Join(o.Dir, "secrets") + ":login}"})
+	o.Run(6, "-f", fileOf(name), "update", "--by", "li", "--approve", o.Digest(o.Run(0, "-f", fileOf(name), "update", "--dry-run")))
+	o.Write("secrets", "login="+login("mm2"))
 	o.approve(name, "update")
 	o.configure(name, map[string]string{"flinkmm2.restart": "1"}) // only now do the tasks get the reference
 	o.approve(name, "update")
 
-	o.write("secrets", "login="+login("rotated"))
+	o.Write("secrets", "login="+login("rotated"))
 	o.configure(name, map[string]string{"flinkmm2.restart": "2"})
-	if draft := o.approve(name, "update"); strings.Contains(draft.stderr, "unknown key") {
-		o.t.Error("the dry run warns of the key that restarts the tasks")
+	if draft := o.approve(name, "update"); strings.Contains(draft.Stderr, "unknown key") {
+		o.T.Error("the dry run warns of the key that restarts the tasks")
 	}
-	o.site.permit(o.t, kadm.NewACLs().Topics(name).Deny("User:mm2").Operations(kadm.OpAll))
+	o.site.permit(o.T, kadm.NewACLs().Topics(name).Deny("User:mm2").Operations(kadm.OpAll))
 	time.Sleep(2 * time.Second) // the load writes records that the old login cannot read
 	o.wantExactCopy(name)
 }
 
 func (o *operator) moveConnector() {
-	other := o.StartWorker(o.t, lab.WorkerOptions{Group: "other", OffsetFlushInterval: round})
+	other := o.StartWorker(o.T, lab.WorkerOptions{Group: "other", OffsetFlushInterval: round})
 	o.setState("clicks", "stopped")
 	o.approve("clicks", "update")
-	o.write(fileOf("clicks"), regexp.MustCompile(`urls: .*`).ReplaceAllString(o.read(fileOf("clicks")), fmt.Sprintf("urls: [%q]", other.RESTURL)))
+	o.Write(fileOf("clicks"), regexp.MustCompile(`urls: .*`).ReplaceAllString(o.Read(fileOf("clicks")), fmt.Sprintf("urls: [%q]", other.RESTURL)))
 	o.setState("clicks", "running")
 	o.wantText(o.approve("clicks", "update"), "exactly where it was stopped")
-	o.run(0, "-f", fileOf("clicks"), "watch")
+	o.Run(0, "-f", fileOf("clicks"), "watch")
 	o.wantExactCopy("clicks")
 }
 
@@ -149,18 +149,18 @@ func (o *operator) cutOverAgain() {
 	o.prepare(tick, &job{Copy: flinklab.Copy{From: "grants"}})
 	o.configure(name, map[string]string{"topics": "ledger,grants"})
 	o.approve(name, "update")
-	savepoint := filepath.Join(o.t.TempDir(), "rollback")
-	o.run(0, "-f", fileOf(name), "rollback", "--rewrite-savepoint", savepoint, "--flink-stopped", "stopped-with-savepoint", "--reason", "Flink lists no job")
-	must(o.t, o.site.flink[name].Restore(o.site.t.Context(), savepoint))
-	must(o.t, o.site.flink[name].CatchUp(o.t.Context()))
-	o.wantText(o.run(8, "-f", fileOf(name), "status"), "nothing has copied topic grants")
+	savepoint := filepath.Join(o.T.TempDir(), "rollback")
+	o.Run(0, "-f", fileOf(name), "rollback", "--rewrite-savepoint", savepoint, "--flink-stopped", "stopped-with-savepoint", "--reason", "Flink lists no job")
+	must(o.T, o.site.flink[name].Restore(o.site.T.Context(), savepoint))
+	must(o.T, o.site.flink[name].CatchUp(o.T.Context()))
+	o.wantText(o.Run(8, "-f", fileOf(name), "status"), "nothing has copied topic grants")
 
 	o.configure(name, map[string]string{"topics": "ledger"})
 	o.approve(name, "cutover")
-	o.wantText(o.run(8, "-f", fileOf(name), "status"), "nothing has copied topic grants")
+	o.wantText(o.Run(8, "-f", fileOf(name), "status"), "nothing has copied topic grants")
 	o.configure(name, map[string]string{"topics": "ledger,grants"})
 	o.approve(name, "update")
-	o.run(0, "-f", fileOf(name), "watch")
-	o.run(0, "-f", fileOf(name), "status")
+	o.Run(0, "-f", fileOf(name), "watch")
+	o.Run(0, "-f", fileOf(name), "status")
 	o.wantExactCopy(name, "grants")
 }

@@ -25,7 +25,7 @@ func TestVerdictsWithReplicas(t *testing.T) {
 	s := startSite(t, 3)
 	defer s.holdServers()
 	s.cutOver(50)
-	must(t, os.CopyFS(filepath.Join(s.dir, "original"), os.DirFS(filepath.Join(s.dir, directory))))
+	must(t, os.CopyFS(filepath.Join(s.Dir, "original"), os.DirFS(filepath.Join(s.Dir, directory))))
 	for name := range s.flink {
 		s.deleteState(name)
 	}
@@ -54,7 +54,7 @@ func original(name string) string { return filepath.Join("..", "original", name)
 
 // wantHintInBoth is wantHint for the clone and the directory of the cutover.
 func (o *operator) wantHintInBoth(name string, exit int, command string) {
-	o.t.Helper()
+	o.T.Helper()
 	o.wantHint(name, exit, command)
 	o.wantHint(original(name), exit, command)
 }
@@ -71,9 +71,9 @@ func (o *operator) tolerateOutage() {
 
 // awaitPartitions waits until a condition holds for each partition of the topics, or of all topics.
 func (o *operator) awaitPartitions(cluster *kadm.Client, holds func(kadm.PartitionDetail) bool, topics ...string) {
-	o.t.Helper()
-	await(o.t, fmt.Sprint("the partitions of ", topics), func() bool {
-		details, err := cluster.ListTopicsWithInternal(o.t.Context(), topics...)
+	o.T.Helper()
+	await(o.T, fmt.Sprint("the partitions of ", topics), func() bool {
+		details, err := cluster.ListTopicsWithInternal(o.T.Context(), topics...)
 		all := err == nil
 		details.EachPartition(func(p kadm.PartitionDetail) { all = all && holds(p) })
 		return all
@@ -87,9 +87,9 @@ func (o *operator) reassign(cluster *kadm.Client, topic string, brokers ...int32
 	for partition := range int32(partitions) {
 		request.Assign(topic, partition, brokers)
 	}
-	altered, err := cluster.AlterPartitionAssignments(o.t.Context(), request)
-	must(o.t, err)
-	must(o.t, altered.Error())
+	altered, err := cluster.AlterPartitionAssignments(o.T.Context(), request)
+	must(o.T, err)
+	must(o.T, altered.Error())
 	o.awaitPartitions(cluster, func(p kadm.PartitionDetail) bool { return slices.Equal(p.Replicas, brokers) && isInSync(p) }, topic)
 }
 
@@ -102,12 +102,12 @@ func (o *operator) electUncleanly(broker *lab.Broker, cluster *kadm.Client, topi
 		o.reassign(cluster, topic, leader.ID, follower.ID)
 		o.setTopicConfig(cluster, topic, "unclean.leader.election.enable", "true")
 	}
-	follower.Stop(o.t)
+	follower.Stop(o.T)
 	meanwhile()
-	leader.Kill(o.t)
-	follower.Start(o.t)
+	leader.Kill(o.T)
+	follower.Start(o.T)
 	o.awaitPartitions(cluster, func(p kadm.PartitionDetail) bool { return p.Leader == follower.ID }, topics...)
-	leader.Start(o.t)
+	leader.Start(o.T)
 	o.awaitPartitions(cluster, isInSync)
 	for _, topic := range topics {
 		o.setTopicConfig(cluster, topic, "unclean.leader.election.enable", "false")
@@ -135,7 +135,7 @@ func (o *operator) truncateUnwatchedTarget() {
 		o.site.watcher.stop()
 	})
 	o.load.write(5*truncated, "refunds")
-	o.run(7, "-f", fileOf(original("payments")), "watch", "--until", "caught-up", "--within", "1m")
+	o.Run(7, "-f", fileOf(original("payments")), "watch", "--until", "caught-up", "--within", "1m")
 	o.wantHintInBoth("payments", 7, repair)
 	o.followHints("payments")
 	o.site.restartWatcher("--apply")
@@ -161,10 +161,10 @@ func (o *operator) truncateIdleSource() {
 
 // startCopy starts a new copy of a topic that has earlier records, which it must not copy.
 func (o *operator) startCopy(topic string, config map[string]string) {
-	createTopics(o.t, o.Source, topic)
-	createTopics(o.t, o.Target, topic)
+	createTopics(o.T, o.Source, topic)
+	createTopics(o.T, o.Target, topic)
 	for partition := range int32(partitions) { // the count reports these as foreign
-		must(o.t, o.load.producer.ProduceSync(o.t.Context(), &kgo.Record{Topic: topic, Partition: partition, Value: []byte("{}")}).FirstErr())
+		must(o.T, o.load.producer.ProduceSync(o.T.Context(), &kgo.Record{Topic: topic, Partition: partition, Value: []byte("{}")}).FirstErr())
 	}
 	o.initCopy(topic, "latest", topic)
 	o.configure(filepath.Join("..", topic), config)
@@ -187,9 +187,9 @@ func (o *operator) truncateBusySource() {
 	o.load.keepWriting(tick, "sensors")
 	o.awaitRounds(3)
 	o.awaitStage("sensors", "proven")
-	o.wantText(o.run(0, "-f", fileOf("sensors"), "status"), "the source of sensors was truncated")
+	o.wantText(o.Run(0, "-f", fileOf("sensors"), "status"), "the source of sensors was truncated")
 	if got := o.count([]route{{from: "sensors", to: "sensors"}}); got.missing > 0 || got.duplicated >= truncated {
-		o.t.Errorf("got %+v, want every record, and no repair", got)
+		o.T.Errorf("got %+v, want every record, and no repair", got)
 	}
 }
 
@@ -197,23 +197,23 @@ func (o *operator) signOffGap() {
 	o.loseRecords("ledger")
 	o.wantHintInBoth("ledger", 7, repair)
 	file, state := fileOf(original("ledger")), filepath.Join(pathOf(original("ledger")), "state")
-	o.run(0, "-f", file, "report")
-	if !strings.Contains(o.read(filepath.Join(state, "report.md")), "failed in ledger-0") {
-		o.t.Error("the report does not name the gap")
+	o.Run(0, "-f", file, "report")
+	if !strings.Contains(o.Read(filepath.Join(state, "report.md")), "failed in ledger-0") {
+		o.T.Error("the report does not name the gap")
 	}
-	o.run(0, "-f", file, "evidence")
-	if audit := o.run(anyStatus, "audit", filepath.Join(state, "evidence.tar")); audit.status == 0 {
-		o.t.Error("the evidence passes the audit")
+	o.Run(0, "-f", file, "evidence")
+	if audit := o.Run(lab.AnyStatus, "audit", filepath.Join(state, "evidence.tar")); audit.Status == 0 {
+		o.T.Error("the evidence passes the audit")
 	} else {
 		o.wantText(audit, "failed in ledger-0")
 	}
-	o.wantText(o.run(8, "-f", file, "accept", "--between", "1s"), "not-proven nothing-missing")
+	o.wantText(o.Run(8, "-f", file, "accept", "--between", "1s"), "not-proven nothing-missing")
 	o.followHints(original("ledger"))
 }
 
 func (o *operator) stateTopic() string {
-	topics, err := o.site.target.ListTopics(o.t.Context())
-	must(o.t, err)
+	topics, err := o.site.target.ListTopics(o.T.Context())
+	must(o.T, err)
 	names := topics.Names()
 	return names[slices.IndexFunc(names, func(name string) bool { return strings.Contains(name, "flinkmm2") })]
 }
@@ -222,15 +222,15 @@ func (o *operator) stateTopic() string {
 func (o *operator) awaitRestore(lose func()) {
 	before := len(o.site.watcher.output())
 	lose()
-	await(o.t, "the restored state", func() bool { return strings.Contains(o.site.watcher.output()[before:], "so they were written back") })
+	await(o.T, "the restored state", func() bool { return strings.Contains(o.site.watcher.output()[before:], "so they were written back") })
 	o.awaitRounds(3)
 }
 
 func (o *operator) deleteStateTopic() {
 	o.loseRecords("payments")
 	o.awaitRestore(func() {
-		_, err := o.site.target.DeleteTopic(o.t.Context(), o.stateTopic())
-		must(o.t, err)
+		_, err := o.site.target.DeleteTopic(o.T.Context(), o.stateTopic())
+		must(o.T, err)
 	})
 	o.awaitAlert("payments", "MirrorProofFailed")
 	o.wantHintInBoth("payments", 7, repair)
@@ -238,20 +238,20 @@ func (o *operator) deleteStateTopic() {
 }
 
 func (o *operator) connectorExists(name string) bool {
-	return slices.Contains(get[[]string](o.t, o.Worker.RESTURL+"/connectors"), name)
+	return slices.Contains(get[[]string](o.T, o.Worker.RESTURL+"/connectors"), name)
 }
 
 func (o *operator) hangTransaction() {
 	o.startCopy("bookings", map[string]string{"source.consumer.isolation.level": "read_committed"})
-	producer := client(o.t, o.Source, kgo.TransactionalID("hangs"), kgo.TransactionTimeout(15*time.Minute))
+	producer := client(o.T, o.Source, kgo.TransactionalID("hangs"), kgo.TransactionTimeout(15*time.Minute))
 	defer producer.Close()
-	must(o.t, producer.BeginTransaction())
-	must(o.t, producer.ProduceSync(o.t.Context(), &kgo.Record{Topic: "bookings", Value: []byte("{}")}).FirstErr())
+	must(o.T, producer.BeginTransaction())
+	must(o.T, producer.ProduceSync(o.T.Context(), &kgo.Record{Topic: "bookings", Value: []byte("{}")}).FirstErr())
 	o.load.end("bookings")
 	o.load.write(backlog, "bookings")
 	o.tolerate("bookings", lagAlerts...)
-	o.wantText(o.run(8, "-f", fileOf("bookings"), "watch", "--within", "10s"), "open transaction")
-	o.run(0, "-f", fileOf("bookings"), "status")
+	o.wantText(o.Run(8, "-f", fileOf("bookings"), "watch", "--within", "10s"), "open transaction")
+	o.Run(0, "-f", fileOf("bookings"), "status")
 	o.tolerate("bookings", "MirrorProofStands") // its scaled rule is shorter than this wait
 	time.Sleep(5 * time.Minute)                 // a younger transaction is no problem
 	o.awaitAlert("bookings", "MirrorRecordsWaiting")
@@ -259,9 +259,9 @@ func (o *operator) hangTransaction() {
 	o.setState("bookings", "absent")
 	o.awaitAlert("bookings", "MirrorUpdatePending")
 	if !o.connectorExists("bookings") {
-		o.t.Fatal("the connector was deleted before it had copied the committed records")
+		o.T.Fatal("the connector was deleted before it had copied the committed records")
 	}
-	must(o.t, producer.EndTransaction(o.t.Context(), kgo.TryAbort))
+	must(o.T, producer.EndTransaction(o.T.Context(), kgo.TryAbort))
 	o.awaitStage("bookings", "ended")
 }
 
@@ -272,11 +272,11 @@ func (o *operator) rollBackOverGap() {
 	o.load.write(20*partitions, "payments")
 	o.resumeBehindEnd("payments", 0)
 	file := fileOf(original("payments"))
-	choices := decode[struct{ Forms []struct{ Lost int } }](o.t, []byte(o.run(0, "-f", file, "rollback", "--choices", "-o", "json").stdout))
+	choices := decode[struct{ Forms []struct{ Lost int } }](o.T, []byte(o.Run(0, "-f", file, "rollback", "--choices", "-o", "json").Stdout))
 	if lost := choices.Forms[0].Lost; lost < 20 {
-		o.t.Errorf("the rewritten savepoint is said to lose %d records, want at least 20", lost)
+		o.T.Errorf("the rewritten savepoint is said to lose %d records, want at least 20", lost)
 	}
-	o.wantText(o.run(3, "-f", file, "rollback"), "rollback/proof-failed")
+	o.wantText(o.Run(3, "-f", file, "rollback"), "rollback/proof-failed")
 	o.awaitTask("payments", connectrest.StateRunning)
 	o.wantHintInBoth("payments", 7, repair)
 	o.followHints("payments")
@@ -291,7 +291,7 @@ func (o *operator) exceedDuplicates() {
 	o.setState("ledger", "running")
 	o.awaitStage("ledger", "proven")
 	o.drain("ledger")
-	earlier := decode[struct{ Repeated int }](o.t, []byte(o.run(0, "-f", fileOf("ledger"), "watch", "-o", "json").stdout)).Repeated // a killed broker causes a few
+	earlier := decode[struct{ Repeated int }](o.T, []byte(o.Run(0, "-f", fileOf("ledger"), "watch", "-o", "json").Stdout)).Repeated // a killed broker causes a few
 	o.stopByHand("ledger")
 	o.tolerate("ledger", "MirrorConnectorStopped", "MirrorMigrationFailed")
 	o.resumeBehindEnd("ledger", 100)
@@ -300,13 +300,13 @@ func (o *operator) exceedDuplicates() {
 	o.awaitRounds(2)
 	o.wantHintInBoth("ledger", 7, fmt.Sprintf("watch --acknowledge-duplicates %d --reason WHY", earlier+100))
 	o.followHints("ledger")
-	o.run(0, "-f", fileOf(original("ledger")), "watch")
+	o.Run(0, "-f", fileOf(original("ledger")), "watch")
 }
 
 // slowDown lets the connector fetch one batch a second from each partition, which receives five.
 func (o *operator) slowDown() {
 	file := filepath.Join(pathOf("orders"), "connector.json")
-	fast := o.read(file)
+	fast := o.Read(file)
 	o.configure("orders", map[string]string{
 		"source.consumer.fetch.min.bytes": "1000000", "source.consumer.fetch.max.wait.ms": "1000", "source.consumer.max.partition.fetch.bytes": "200",
 	})
@@ -315,27 +315,27 @@ func (o *operator) slowDown() {
 	time.Sleep(3 * time.Minute)               // a lag under two minutes is no problem
 	o.awaitAlert("orders", "MirrorFallsBehind")
 	o.wantHintInBoth("orders", 6, "update --dry-run")
-	o.wantText(o.run(8, "-f", fileOf(original("orders")), "accept", "--between", "1s"), "falls behind")
-	o.write(file, fast)
+	o.wantText(o.Run(8, "-f", fileOf(original("orders")), "accept", "--between", "1s"), "falls behind")
+	o.Write(file, fast)
 	o.awaitStage("orders", "proven")
 }
 
 func (o *operator) restartServers() {
-	released := startPrometheus(o.t, o.site.metrics, monitoring)
+	released := startPrometheus(o.T, o.site.metrics, monitoring)
 	began := time.Now()
 	for _, broker := range []*lab.Process{o.Target.Nodes[0].Process, o.Target.Nodes[1].Process, o.Target.Process} {
-		broker.Stop(o.t)
-		broker.Start(o.t)
+		broker.Stop(o.T)
+		broker.Start(o.T)
 		o.awaitPartitions(o.site.target, isInSync)
 	}
 	for _, worker := range []*lab.Worker{o.Worker, o.site.second} {
-		worker.Stop(o.t)
-		worker.Start(o.t)
+		worker.Stop(o.T)
+		worker.Start(o.T)
 		o.checkCount()
 	}
 	o.awaitSeries(`absent(flinkmm2_stage{stage!~"proven|ended"})`)
 	if fired := released.query(firedSince(began)); fired != nil {
-		o.t.Errorf("got the alerts %q, want none", fired)
+		o.T.Errorf("got the alerts %q, want none", fired)
 	}
 	o.awaitSeries("absent(" + alerts + ")")
 	o.began = time.Now() // for the scaled rules, each restart has taken minutes
@@ -347,17 +347,17 @@ func (o *operator) revokeLogin() {
 	o.useLogin()
 	o.site.watcher.stop()
 	o.site.watcher = o.site.watchAt(o.site.metrics, directory, time.Minute, "--apply")
-	released := startPrometheus(o.t, o.site.metrics, monitoring)
+	released := startPrometheus(o.T, o.site.metrics, monitoring)
 	denial := kadm.NewACLs().Topics("clicks").Deny("User:mm2").DenyHosts("*").Operations(kadm.OpRead)
-	o.site.permit(o.t, denial)
+	o.site.permit(o.T, denial)
 	began := time.Now()
 	released.await("the alert", `ALERTS{alertstate="firing", alertname="MirrorRecordsWaiting", migration="clicks"}`) // for at most five minutes
-	o.t.Logf("MirrorRecordsWaiting fires after %.0f s", time.Since(began).Seconds())
+	o.T.Logf("MirrorRecordsWaiting fires after %.0f s", time.Since(began).Seconds())
 	o.awaitTask("clicks", connectrest.StateRunning)
 	o.wantHint("clicks", 6, "watch")
-	o.wantText(o.run(6, "-f", fileOf(original("clicks")), "status"), "records are waiting")
-	_, err := o.site.source.DeleteACLs(o.t.Context(), denial)
-	must(o.t, err)
+	o.wantText(o.Run(6, "-f", fileOf(original("clicks")), "status"), "records are waiting")
+	_, err := o.site.source.DeleteACLs(o.T.Context(), denial)
+	must(o.T, err)
 	o.followHints("clicks")
 	o.site.restartWatcher("--apply")
 	o.awaitRounds(2)
@@ -366,30 +366,30 @@ func (o *operator) revokeLogin() {
 }
 
 func (o *operator) forgetToStartJob() {
-	savepoint := filepath.Join(o.t.TempDir(), "rollback")
-	o.run(0, "-f", fileOf(original("ledger")), "rollback", "--rewrite-savepoint", savepoint, "--flink-stopped", "stopped-with-savepoint", "--reason", "Flink lists no job")
+	savepoint := filepath.Join(o.T.TempDir(), "rollback")
+	o.Run(0, "-f", fileOf(original("ledger")), "rollback", "--rewrite-savepoint", savepoint, "--flink-stopped", "stopped-with-savepoint", "--reason", "Flink lists no job")
 	o.awaitAlert("ledger", "MirrorNothingCopies")
 	o.wantHintInBoth("ledger", 6, "")
-	must(o.t, o.site.flink["ledger"].Restore(o.site.t.Context(), savepoint))
-	o.run(0, "-f", fileOf("ledger"), "status")
-	o.run(0, "-f", fileOf(original("ledger")), "status")
+	must(o.T, o.site.flink["ledger"].Restore(o.site.T.Context(), savepoint))
+	o.Run(0, "-f", fileOf("ledger"), "status")
+	o.Run(0, "-f", fileOf(original("ledger")), "status")
 }
 
 // expireState deletes the records of the state topic after a new copy's connector was deleted: first under a
 // watching process, and then without one.
 func (o *operator) expireState() {
 	o.startCopy("visits", nil)
-	_, err := call(o.t.Context(), http.MethodDelete, o.Worker.RESTURL+"/connectors/visits")
-	must(o.t, err)
+	_, err := call(o.T.Context(), http.MethodDelete, o.Worker.RESTURL+"/connectors/visits")
+	must(o.T, err)
 	o.awaitAlert("visits", "MirrorConnectorDeleted")
 	o.tolerate("visits", lagAlerts...)
 	expire := func() {
 		o.setTopicConfig(o.site.target, o.stateTopic(), "cleanup.policy", "delete")
 		defer o.setTopicConfig(o.site.target, o.stateTopic(), "cleanup.policy", "compact")
-		await(o.t, "the deletion", func() bool { // the new policy takes a moment
-			ends, err := o.site.target.ListEndOffsets(o.t.Context(), o.stateTopic())
-			must(o.t, err)
-			deleted, err := o.site.target.DeleteRecords(o.t.Context(), ends.Offsets())
+		await(o.T, "the deletion", func() bool { // the new policy takes a moment
+			ends, err := o.site.target.ListEndOffsets(o.T.Context(), o.stateTopic())
+			must(o.T, err)
+			deleted, err := o.site.target.DeleteRecords(o.T.Context(), ends.Offsets())
 			return err == nil && deleted.Error() == nil
 		})
 	}
@@ -400,8 +400,8 @@ func (o *operator) expireState() {
 	expire()
 	o.site.restartWatcher("--apply")
 	o.awaitAlert("visits", "MirrorUpdatePending")
-	if status, err := o.site.connect.Status(o.t.Context(), "visits"); err == nil && len(status.Tasks) > 0 {
-		o.t.Fatal("the connector was started without an approval")
+	if status, err := o.site.connect.Status(o.T.Context(), "visits"); err == nil && len(status.Tasks) > 0 {
+		o.T.Fatal("the connector was started without an approval")
 	}
 	o.tolerate("visits", "MirrorConnectorStopped")
 	o.followHints("visits")

@@ -27,7 +27,7 @@ type application struct {
 func TestThreeApplicationsOnYARN(t *testing.T) {
 	s := newStage(t, lab.Options{})
 	yarn := lab.StartYARN(t, lab.InstallFlink(t))
-	s.env = []string{"HADOOP_CONF_DIR=" + yarn.ConfDir}
+	s.Env = []string{"HADOOP_CONF_DIR=" + yarn.ConfDir}
 	jobs := plainJobs("yarn", 3)
 	s.prepare(tick, jobs...)
 	for i, j := range jobs {
@@ -43,14 +43,14 @@ func TestThreeApplicationsOnYARN(t *testing.T) {
 	down := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 	defer down.Close()
 	s.initAll(directory, down.URL, yarn.URL, "--flink-user", "li")
-	s.attest(filepath.Join(directory, "shared.yaml"))
+	s.Attest(filepath.Join(directory, "shared.yaml"))
 	files := s.migrations(directory)
 	if len(files) != len(jobs) {
 		t.Fatalf("init has written %q, want a migration for each application", files)
 	}
 	var trackingURLs []string
 	for _, file := range files {
-		trackingURLs = append(trackingURLs, regexp.MustCompile(`rest: "(.*/proxy/.*)"`).FindStringSubmatch(s.read(file))[1])
+		trackingURLs = append(trackingURLs, regexp.MustCompile(`rest: "(.*/proxy/.*)"`).FindStringSubmatch(s.Read(file))[1])
 	}
 
 	restarted := applicationOf(filepath.Base(trackingURLs[1]))
@@ -60,25 +60,25 @@ func TestThreeApplicationsOnYARN(t *testing.T) {
 		if now.State != "RUNNING" || now.AMRPCAddress == restarted.AMRPCAddress {
 			return false
 		}
-		id := regexp.MustCompile(`job: "(\w+)"`).FindStringSubmatch(s.read(files[1]))[1]
+		id := regexp.MustCompile(`job: "(\w+)"`).FindStringSubmatch(s.Read(files[1]))[1]
 		body, err := call(t.Context(), http.MethodGet, "http://"+now.AMRPCAddress+"/jobs/"+id+"/checkpoints")
 		return err == nil && decode[struct{ Counts struct{ Completed int } }](t, body).Counts.Completed > 1
 	})
 	before := s.count(routesOf(jobs...)) // the restart has made duplicates
 
-	approve := []string{"-f", directory, "cutover", "--by", "li", "--approve", s.digest(s.run(0, "-f", directory, "cutover", "--dry-run"))}
+	approve := []string{"-f", directory, "cutover", "--by", "li", "--approve", s.Digest(s.Run(0, "-f", directory, "cutover", "--dry-run"))}
 	first := applicationOf(filepath.Base(trackingURLs[0]))
 	stop := s.killInTheStop(approve, files[0], "http://"+first.AMRPCAddress)
 	await(t, "the application to end", func() bool { return applicationOf(first.ID).State == "FINISHED" })
-	if status := s.run(3, "-f", directory, "status"); !strings.Contains(status.stdout, "cutover --approve") {
+	if status := s.Run(3, "-f", directory, "status"); !strings.Contains(status.Stdout, "cutover --approve") {
 		t.Error("the status does not say how to continue")
 	}
 	atLeast := time.Since(stop.At).Seconds()
-	done := s.run(0, approve...)
+	done := s.Run(0, approve...)
 	if paused := pausesIn(t, done); len(paused) != len(jobs) || paused[0] < atLeast {
 		t.Errorf("the pauses are %v, want one for each job, and the first of at least %.1f s", paused, atLeast)
 	}
-	s.run(0, "-f", directory, "status")
+	s.Run(0, "-f", directory, "status")
 	after := s.count(routesOf(jobs...))
 	t.Logf("the independent count: %+v", after)
 	if after.duplicated != before.duplicated || after.foreign > 0 {
@@ -87,7 +87,7 @@ func TestThreeApplicationsOnYARN(t *testing.T) {
 	for i, file := range files {
 		plan := decode[struct {
 			Body struct{ FoundGroup struct{ ID string } }
-		}](t, []byte(s.read(filepath.Join(filepath.Dir(file), "state", "plan.json"))))
+		}](t, []byte(s.Read(filepath.Join(filepath.Dir(file), "state", "plan.json"))))
 		if got, want := plan.Body.FoundGroup.ID, "copy-"+jobs[i].From; got != want {
 			t.Errorf("the plan records group %q, want %q", got, want)
 		}
@@ -97,17 +97,17 @@ func TestThreeApplicationsOnYARN(t *testing.T) {
 // killInTheStop kills a cutover as soon as Flink knows its stop. It then reads the stop's result, so that the
 // JobManager exits, and only HDFS has the savepoint. It returns the journal's intent.
 func (s *stage) killInTheStop(args []string, file, jobManager string) journal.Entry {
-	path := filepath.Join(s.dir, filepath.Dir(file), "state", "journal.jsonl")
+	path := filepath.Join(s.Dir, filepath.Dir(file), "state", "journal.jsonl")
 	last := func() journal.Entry {
 		text, _ := os.ReadFile(path)
 		lines := strings.Split(string(text), "\n")
-		return decode[journal.Entry](s.t, []byte(lines[len(lines)-2]))
+		return decode[journal.Entry](s.T, []byte(lines[len(lines)-2]))
 	}
 	result := func(e journal.Entry) string {
-		body, _ := call(s.t.Context(), http.MethodGet, jobManager+"/jobs/"+e.Stop.Job+"/savepoints/"+e.Stop.ID)
+		body, _ := call(s.T.Context(), http.MethodGet, jobManager+"/jobs/"+e.Stop.Job+"/savepoints/"+e.Stop.ID)
 		return string(body)
 	}
-	running, kill := context.WithCancel(s.t.Context())
+	running, kill := context.WithCancel(s.T.Context())
 	defer kill()
 	go func() {
 		defer kill()
@@ -117,12 +117,12 @@ func (s *stage) killInTheStop(args []string, file, jobManager string) journal.En
 			}
 		}
 	}()
-	s.runUntil(running, killed, args...)
+	s.RunUntil(running, lab.Killed, args...)
 	intent := last()
 	if intent.Stop == nil || intent.Phase != journal.PhaseBegin {
-		s.t.Fatalf("the kill has come after the stop: %+v", intent)
+		s.T.Fatalf("the kill has come after the stop: %+v", intent)
 	}
-	await(s.t, "the result of the stop", func() bool { return !strings.Contains(result(intent), "IN_PROGRESS") })
+	await(s.T, "the result of the stop", func() bool { return !strings.Contains(result(intent), "IN_PROGRESS") })
 	return intent
 }
 
@@ -136,15 +136,15 @@ func TestAJobInItsOwnProcessPausesLikeOneOnASessionCluster(t *testing.T) {
 	s.count(routesOf(jobs...))
 
 	s.initAll(directory, session.URL, own, "--savepoint-dir", "file://"+t.TempDir())
-	s.attest(filepath.Join(directory, "shared.yaml"))
-	done := s.run(0, "-f", directory, "cutover", "--by", "li", "--approve", s.digest(s.run(0, "-f", directory, "cutover", "--dry-run")))
+	s.Attest(filepath.Join(directory, "shared.yaml"))
+	done := s.Run(0, "-f", directory, "cutover", "--by", "li", "--approve", s.Digest(s.Run(0, "-f", directory, "cutover", "--dry-run")))
 	if paused := pausesIn(t, done); len(paused) != 2 || paused[1] > paused[0]+2 {
 		t.Errorf("the pauses are %v s, want the second within two seconds of the first", paused)
 	}
 	if _, err := call(t.Context(), http.MethodGet, own+"/config"); err == nil {
 		t.Error("the job's own cluster still answers")
 	}
-	s.run(0, "-f", directory, "status")
+	s.Run(0, "-f", directory, "status")
 	if count := s.count(routesOf(jobs...)); count.duplicated+count.foreign > 0 {
 		t.Errorf("the independent count is %+v, want every record once", count)
 	}

@@ -23,6 +23,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 const module = "github.com/flinkmm2/flinkmm2"
@@ -33,7 +35,7 @@ func TestReleasedAPIStillWorks(t *testing.T) {
 	t.Parallel()
 	fset := token.NewFileSet()
 	others := dependencies(t, fset)
-	released := &sourceTree{dir: export(t, releases[len(releases)-1]), fset: fset, others: others}
+	released := &sourceTree{dir: harness.Export(t, releases[len(releases)-1]), fset: fset, others: others}
 	current := &sourceTree{dir: "../../..", fset: fset, others: others}
 
 	var before, now []types.Object
@@ -215,17 +217,6 @@ func (a api) nameOf(o *types.TypeName) string {
 		return cmp.Or(a.names[o], "unexported")
 	}
 	return cmp.Or(a.names[o], o.Type().String())
-}
-
-// export writes the files of a commit to a new directory.
-func export(t *testing.T, commit string) string {
-	t.Helper()
-	dir := t.TempDir()
-	cmd := exec.CommandContext(t.Context(), "sh", "-c", `git -C ../../.. archive "$0" | tar -x -C "$1"`, commit, dir)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("export commit %s (a shallow clone needs git fetch --unshallow): %v\n%s", commit, err, out)
-	}
-	return dir
 }
 
 // dependencies imports the packages of other modules from the build cache.

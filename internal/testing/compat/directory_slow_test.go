@@ -13,11 +13,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
@@ -26,7 +26,7 @@ import (
 //nolint:tparallel // the subtests' brokers have fixed ports
 func TestAStoredDirectoryWithUpdatesKeepsWorking(t *testing.T) {
 	t.Parallel()
-	program := buildProgram(t, "../../../cmd/flinkmm2")
+	program := harness.Program(t)
 
 	t.Run("status reports no drift", func(t *testing.T) {
 		s := restoreSite(t, program, true)
@@ -138,16 +138,17 @@ func (s *site) wantSeries(path string, want map[string]bool) {
 	s.t.Helper()
 	missing := maps.Clone(want)
 	url := s.follow(path)
-	for deadline := time.Now().Add(30 * time.Second); len(missing) > 0 && time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
+	harness.Eventually(s.t, func() error {
 		response, err := http.DefaultClient.Do(must(http.NewRequestWithContext(s.t.Context(), http.MethodGet, url, nil)))
 		s.check(err)
 		exported := series(must(io.ReadAll(response.Body)))
 		s.check(response.Body.Close())
 		maps.DeleteFunc(missing, func(name string, _ bool) bool { return exported[name] })
-	}
-	for _, name := range slices.Sorted(maps.Keys(missing)) {
-		s.t.Errorf("%s is no longer exported", name)
-	}
+		if len(missing) > 0 {
+			return fmt.Errorf("these series are no longer exported: %s", slices.Sorted(maps.Keys(missing)))
+		}
+		return nil
+	})
 }
 
 // follow runs watch --follow until the test ends, and returns the URL of its metrics.

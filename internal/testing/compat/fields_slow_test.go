@@ -8,13 +8,14 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/schematest"
 )
 
 // The tests of package config ensure that the schema of migration.yaml has the fields that the program reads.
 func TestReleasedFieldsAndChartValuesAreStillKnown(t *testing.T) {
 	t.Parallel()
-	tree := export(t, releases[len(releases)-1])
+	tree := harness.Export(t, releases[len(releases)-1])
 	for _, file := range []string{"docs/migration.schema.json", "chart/values.schema.json"} {
 		released := schematest.Decode(t, read(t, filepath.Join(tree, file)))
 		current := schematest.Decode(t, read(t, filepath.Join("../../..", file)))

@@ -18,7 +18,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
@@ -70,7 +71,7 @@ func restorePartitions(t *testing.T, program string) *site {
 			s.check(target.ProduceSync(t.Context(), copies...).FirstErr())
 		}
 		if c.wasTruncated {
-			must(unclean.Elect(t.Context(), s.target, target, c.name, 0, lostOffset))
+			must(fakekafka.ElectUncleanly(t.Context(), s.target, target, c.name, 0, lostOffset))
 		}
 		s.startConnectorAtEnd(c.name)
 		s.edit(c.name, `(  urls: .*\n)(  flushTimeout: .*\n)?`, "$1  flushTimeout: 300ms\n") // a repair waits that long
@@ -93,7 +94,7 @@ func (s *site) startConnectorAtEnd(name string) {
 	}
 	s.check(s.connect.AlterOffsetsOnceStopped(ctx, name, offsets, patience))
 	s.check(s.connect.Resume(ctx, name))
-	s.await("the task of connector "+name, func() bool {
+	harness.Await(s.t, "the task of connector "+name, func() bool {
 		status, _ := s.connect.Status(ctx, name) // a new connector may have no status yet
 		return len(status.Tasks) > 0 && status.Tasks[0].State == connectrest.StateRunning
 	})
@@ -102,7 +103,7 @@ func (s *site) startConnectorAtEnd(name string) {
 //nolint:tparallel // the subtests' brokers have fixed ports
 func TestStoredPartitionsStayKnown(t *testing.T) {
 	t.Parallel()
-	program := buildProgram(t, "../../../cmd/flinkmm2")
+	program := harness.Program(t)
 
 	t.Run("with the state topic and the journals", func(t *testing.T) {
 		s := restorePartitions(t, program)

@@ -8,19 +8,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-)
 
-// buildProgram compiles the program in a directory.
-func buildProgram(t *testing.T, dir string) string {
-	t.Helper()
-	program := filepath.Join(t.TempDir(), filepath.Base(dir))
-	cmd := exec.CommandContext(t.Context(), "go", "build", "-o", program, ".")
-	cmd.Dir = dir
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("build %s: %v\n%s", dir, err, out)
-	}
-	return program
-}
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
+)
 
 func TestReleasedCommandsAndFlagsAreStillKnown(t *testing.T) {
 	t.Parallel()
@@ -28,8 +18,8 @@ func TestReleasedCommandsAndFlagsAreStillKnown(t *testing.T) {
 	for _, release := range releases {
 		commands = append(commands, read(t, "testdata/"+release+"/commands.txt")...)
 	}
-	for _, dir := range []string{"../../../cmd/flinkmm2", "../../../examples/runbook"} {
-		program := buildProgram(t, dir)
+	for _, dir := range []string{"cmd/flinkmm2", "examples/runbook"} {
+		program := harness.Build(t, harness.Root(t), dir)
 		for line := range strings.Lines(string(commands)) {
 			command, flags, _ := strings.Cut(line, "|")
 			words := strings.Fields(command)

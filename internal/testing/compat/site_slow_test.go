@@ -25,6 +25,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 )
 
@@ -105,20 +106,11 @@ func (s *site) check(err error) {
 	}
 }
 
-func (s *site) await(what string, done func() bool) {
-	s.t.Helper()
-	for deadline := time.Now().Add(patience); !done(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			s.t.Fatalf("waited %s for %s", patience, what)
-		}
-	}
-}
-
 // startKafka waits for the port, which another run of these tests may have.
 func (s *site) startKafka(name string, port int) (c *kfake.Cluster) {
 	s.t.Helper()
 	var err error
-	s.await(fmt.Sprintf("port %d to be free", port), func() bool {
+	harness.Await(s.t, fmt.Sprintf("port %d to be free", port), func() bool {
 		c, err = fakekafka.NewCluster(kfake.NumBrokers(1), kfake.Ports(port), kfake.DataDir(filepath.Join(s.dir, "kafka", name)))
 		return !errors.Is(err, syscall.EADDRINUSE)
 	})
@@ -188,7 +180,7 @@ func (s *site) startConnector(name string, config connectrest.Config) {
 // awaitOffsets waits until a connector has committed that number of records in each partition of its topics.
 func (s *site) awaitOffsets(name string, topics, records int) {
 	s.t.Helper()
-	s.await("the offsets of connector "+name, func() bool {
+	harness.Await(s.t, "the offsets of connector "+name, func() bool {
 		offsets, _ := s.connect.Offsets(s.t.Context(), name) // a new connector may not be known yet
 		complete := 0
 		for _, o := range offsets {

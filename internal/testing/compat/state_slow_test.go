@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
@@ -84,7 +85,7 @@ func TestAStoredRecordOpensWhole(t *testing.T) {
 //nolint:tparallel // the subtests' brokers have fixed ports
 func TestStoredGapsStayKnown(t *testing.T) {
 	t.Parallel()
-	program := buildProgram(t, "../../../cmd/flinkmm2")
+	program := harness.Program(t)
 
 	t.Run("with the state topic and the journals", func(t *testing.T) {
 		s := restoreState(t, program, stateRecords(t, storedState))

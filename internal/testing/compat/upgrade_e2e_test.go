@@ -11,13 +11,14 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
 func TestAMigrationStartedByTheReleaseIsFinishedByThisProgram(t *testing.T) {
 	t.Parallel()
-	tree := export(t, "544b173")
-	old, current := buildProgram(t, filepath.Join(tree, "examples", "runbook")), buildProgram(t, "../../../cmd/flinkmm2")
+	tree := harness.Export(t, "544b173")
+	old, current := harness.Build(t, tree, "examples/runbook"), harness.Program(t)
 
 	// The savepoint's job has read orders-0 up to 20 and orders-1 up to 32.
 	stamp := time.Now()

@@ -20,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 	"github.com/flinkmm2/flinkmm2/internal/testing/simcopy"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -27,7 +28,7 @@ import (
 
 // realCopies checks the verdicts on copies that are easy to misjudge.
 func realCopies(t *testing.T, stage Stage) {
-	program := buildProgram(t)
+	program := harness.Program(t)
 	for name, test := range map[string]func(*pair){
 		"cleaned target":        compactedTarget,
 		"hidden offsets":        openSourceTransaction,
@@ -45,15 +46,6 @@ func realCopies(t *testing.T, stage Stage) {
 			test(&pair{newTestEnv(t, stage), t, program})
 		})
 	}
-}
-
-func buildProgram(t *testing.T) string {
-	t.Helper()
-	program := filepath.Join(t.TempDir(), "flinkmm2")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "../../../cmd/flinkmm2").CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
-	}
-	return program
 }
 
 // pair is two clusters, and the program that compares them.

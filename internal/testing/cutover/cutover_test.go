@@ -12,8 +12,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
-	"github.com/flinkmm2/flinkmm2/internal/testing/testmain"
 )
 
 var (
@@ -41,9 +41,9 @@ var jvm = lab.Shared{Options: labOptions(lab.DefaultVersion)}
 
 func TestMain(m *testing.M) {
 	if exhaustive {
-		testmain.Setup(4) // a whole sweep keeps the processors busy
+		harness.Setup(4) // a whole sweep keeps the processors busy
 	} else {
-		testmain.Setup(8)
+		harness.Setup(8)
 	}
 	flag.Parse()
 	os.Exit(jvm.Main(m).Run())

@@ -22,6 +22,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/compare"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 	"github.com/flinkmm2/flinkmm2/internal/testing/simcopy"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -31,7 +32,7 @@ import (
 // TestHardCopies has the comparisons that need servers of their own, and so are too slow even for the
 // nightly check. "make hard-copies" runs it.
 func TestHardCopies(t *testing.T) {
-	program := buildProgram(t)
+	program := harness.Program(t)
 	t.Run("no topic ids", func(t *testing.T) {
 		old := lab.Start(t, lab.Options{SourceVersion: "2.4.1", TargetVersion: "2.4.1", BrokersOnly: true})
 		recreatedWithoutTopicIDs(brokersOnly(t, program, old.Source.Bootstrap, old.Target.Bootstrap))

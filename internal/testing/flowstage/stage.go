@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flow"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread/peek"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // The replication policy's key, and its values.
@@ -78,7 +79,7 @@ func (s Site) Recreate(t testing.TB, topic string) {
 	_, err := s.Admin.DeleteTopic(t.Context(), topic)
 	Must(t, err)
 	s.Client.PurgeTopicsFromClient(topic) // the producer has the old topic id
-	Eventually(t, func() error {
+	harness.Eventually(t, func() error {
 		_, err := s.Admin.CreateTopic(t.Context(), 1, 1, nil, topic)
 		return err
 	})
@@ -125,35 +126,11 @@ func (s Site) End(ctx context.Context, topic string) int64 {
 // Await returns once a topic's first partition has reached an end.
 func (s Site) Await(t testing.TB, topic string, end int64) {
 	t.Helper()
-	Eventually(t, func() error {
+	harness.Eventually(t, func() error {
 		if at := s.End(t.Context(), topic); at < end {
 			return fmt.Errorf("%s/%s ends at %d, want %d", s.Name, topic, at, end)
 		}
 		return nil
-	})
-}
-
-// Eventually tries until there is no error.
-func Eventually(t testing.TB, try func() error) {
-	t.Helper()
-	deadline := time.Now().Add(3 * time.Minute)
-	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
-		if err := try(); err == nil || time.Now().After(deadline) {
-			Must(t, err)
-			return
-		}
-		time.Sleep(pause)
-	}
-}
-
-// Until waits for done to report true. If it never does, the failure names what was awaited.
-func Until(t testing.TB, what string, done func() bool) {
-	t.Helper()
-	Eventually(t, func() error {
-		if done() {
-			return nil
-		}
-		return errors.New("waited in vain: " + what)
 	})
 }
 

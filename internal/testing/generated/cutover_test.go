@@ -18,6 +18,7 @@ import (
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 var (
@@ -49,11 +50,7 @@ func builtProgram(t *testing.T) string {
 	if *program != "" {
 		return *program
 	}
-	path := filepath.Join(t.TempDir(), "flinkmm2")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", path, "../../../cmd/flinkmm2").CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
-	}
-	return path
+	return harness.Program(t)
 }
 
 // forEachSeed runs a subtest for each of count seeds.

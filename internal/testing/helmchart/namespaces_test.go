@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/kubelab"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
@@ -44,7 +45,7 @@ func runInNamespaces(t *testing.T) {
 	lab.Jars(t, lab.DefaultVersion)
 	lab.Agent(t, agentVersion)
 	flinklab.FetchCluster(t, flinkVersion)
-	run(t, "env", "CGO_ENABLED=0", "go", "build", "-o", filepath.Join(dir, "runbook"), root+"/examples/runbook")
+	run(t, "cp", harness.Build(t, harness.Root(t), "examples/runbook", "CGO_ENABLED=0"), dir)
 	buildRelease(t, *releasedCommit)
 	buildRelease(t, serviceCommit)
 	defer createCgroup(t, filepath.Base(dir))()
@@ -86,14 +87,10 @@ func buildRelease(t *testing.T, commit string) {
 	if _, err := os.Stat(filepath.Join(dir, "runbook")); err == nil {
 		return
 	}
-	source := t.TempDir()
-	if out, err := try("git", "-C", root, "archive", "-o", source+"/source.tar", commit); err != nil {
-		t.Fatalf("the test needs commit %s: in a shallow clone, run git fetch --unshallow\n%s", commit, out)
-	}
-	run(t, "tar", "-xf", source+"/source.tar", "-C", source)
+	source := harness.Export(t, commit)
 	must(t, os.MkdirAll(dir, 0o755))
 	run(t, "cp", "-R", source+"/chart", dir)
-	run(t, "env", "CGO_ENABLED=0", "go", "build", "-C", source, "-o", filepath.Join(dir, "runbook"), "./examples/runbook")
+	run(t, "cp", harness.Build(t, source, "examples/runbook", "CGO_ENABLED=0"), dir)
 }
 
 func requireTools(t *testing.T) {
@@ -175,14 +172,8 @@ func try(program string, args ...string) (string, error) {
 // patience limits every wait and every command. It exceeds the five minutes that Helm is given.
 const patience = 8 * time.Minute
 
-func await(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); !done(); time.Sleep(time.Second) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited %s for %s", patience, what)
-		}
-	}
-}
+// await polls slowly, because most conditions start kubectl.
+var await = harness.Waiter{Patience: patience, Every: time.Second}.Await
 
 func must(t *testing.T, err error) {
 	t.Helper()

@@ -11,6 +11,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // Rule allows verbs on one resource.
@@ -71,7 +73,7 @@ func (s *Server) grant(ctx context.Context, user string, r Rule) error {
 		return err
 	}
 	const apiVersion, kind = "authorization.k8s.io/v1", "SubjectAccessReview"
-	return await(ctx, func() error {
+	return new(harness.Waiter).Poll(ctx, func() error {
 		for _, verb := range r.Verbs {
 			review, err := s.Resource(apiVersion, kind, "").Create(ctx, &unstructured.Unstructured{Object: map[string]any{
 				"apiVersion": apiVersion, "kind": kind, "spec": map[string]any{"user": user, "resourceAttributes": map[string]any{

@@ -8,7 +8,6 @@ import (
 	"io"
 	"strings"
 	"testing"
-	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/yaml"
 	"k8s.io/client-go/dynamic"
 
-	"github.com/flinkmm2/flinkmm2/internal/base/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // Resource returns the administrator's client for the objects of a kind. The namespace is empty for a kind that has none.
@@ -83,7 +82,7 @@ spec:
 		return err
 	}
 	for _, version := range versions {
-		if err := await(ctx, func() error {
+		if err := new(harness.Waiter).Poll(ctx, func() error {
 			_, err := s.Resource(group+"/"+version.Name, kind, "").List(ctx, metav1.ListOptions{})
 			return err
 		}); err != nil {
@@ -104,14 +103,3 @@ func (s *Server) Namespace(t testing.TB) string {
 }
 
 func uniqueName(prefix string) string { return prefix + "-" + strings.ToLower(rand.Text()[:10]) }
-
-// await repeats try until it succeeds, and otherwise returns its last error.
-func await(ctx context.Context, try func() error) error {
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
-	defer cancel()
-	for {
-		if err := try(); err == nil || ctxtime.Sleep(ctx, 20*time.Millisecond) != nil {
-			return err
-		}
-	}
-}

@@ -18,6 +18,8 @@
 // In the root module, such tests have the build tag e2e. Maven resolves the jars of a release once into a cache
 // (jars/fetch.sh), so later runs need neither Maven nor the network.
 //
+// [StartSite] also builds the program, and runs it as a user would.
+//
 // [Lab.StartWorker] adds a worker to a stage. [Lab.StartNode] adds a broker; partitions stored
 // only on that broker disappear with it. [StartKDC] provides a Kerberos realm for the listeners.
 // [Options.SourceVersion] starts a broker of an old release, with ZooKeeper.

@@ -18,7 +18,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
+
+// patience limits each request to a server.
+const patience = 2 * time.Minute
 
 // TestCopyBeginsAfterTheStoredOffsetAndOutlivesTheWorker tests the stage end to end, with real
 // brokers and a real worker. A connector is created STOPPED, given its offsets and resumed, and
@@ -97,7 +102,7 @@ func TestMoreWorkers(t *testing.T) {
 	}
 	t.Run("same group", func(t *testing.T) {
 		second := l.StartWorker(t, WorkerOptions{})
-		eventually(t, "the second worker knows the connector of the first", func() bool { return find(second) == http.StatusOK })
+		harness.Await(t, "the second worker to know the connector of the first", func() bool { return find(second) == http.StatusOK })
 	})
 	t.Run("on the source", func(t *testing.T) {
 		wrong := l.StartWorker(t, WorkerOptions{Bootstrap: l.Source.Bootstrap})
@@ -362,7 +367,7 @@ func createStopped(t *testing.T, l *Lab, name, topic string) {
 			"header.converter":                 bytesConverter,
 		},
 	}, http.StatusCreated)
-	eventually(t, name+" is stopped", func() bool {
+	harness.Await(t, name+" to stop", func() bool {
 		status, body := request(t, http.MethodGet, l.Worker.RESTURL+"/connectors/"+name+"/status", nil)
 		var s struct {
 			Connector struct{ State string }
@@ -392,7 +397,7 @@ func call(t *testing.T, method, url string, body any, want int) {
 	t.Helper()
 	var status int
 	var answer []byte
-	eventually(t, method+" "+url+" is not refused", func() bool {
+	harness.Await(t, method+" "+url+" to be accepted", func() bool {
 		status, answer = request(t, method, url, body)
 		return status != http.StatusConflict
 	})

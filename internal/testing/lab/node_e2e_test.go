@@ -9,6 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 func TestPartitionsOfAStoppedNodeHaveNoLeader(t *testing.T) {
@@ -44,7 +46,7 @@ func TestPartitionsOfAStoppedNodeHaveNoLeader(t *testing.T) {
 // leaders waits until the partitions of the topic have those leaders.
 func leaders(t *testing.T, cl *kgo.Client, topic string, want ...int32) {
 	t.Helper()
-	eventually(t, "the leaders of "+topic, func() bool {
+	harness.Await(t, "the leaders of "+topic, func() bool {
 		req := kmsg.NewPtrMetadataRequest()
 		asked := kmsg.NewMetadataRequestTopic()
 		asked.Topic = new(topic)

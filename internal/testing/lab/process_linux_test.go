@@ -11,7 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 func TestProcessesDieWithTheTestBinary(t *testing.T) {
@@ -50,11 +51,7 @@ func TestProcessesDieWithTheTestBinary(t *testing.T) {
 			if err := cmd.Wait(); err == nil || pid == 0 {
 				t.Fatalf("the helper ended with %v and child %d, want an error and a child", err, pid)
 			}
-			for deadline := time.Now().Add(30 * time.Second); alive(t, pid); time.Sleep(10 * time.Millisecond) {
-				if time.Now().After(deadline) {
-					t.Fatalf("process %d outlived the test binary", pid)
-				}
-			}
+			harness.Await(t, "the child to die with the test binary", func() bool { return !alive(t, pid) })
 		})
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 )
 
 // shell is a Process that runs a script instead of a JVM and is ready once it printed READY.
@@ -190,18 +189,6 @@ func TestFailedTestShowsTheLogSinceItBegan(t *testing.T) {
 			t.Errorf("a passed test shows %q", v.message)
 		case failed && (!strings.Contains(v.message, "READY for ") || strings.Contains(v.message, first)):
 			t.Errorf("a failed test shows %q", v.message)
-		}
-	}
-}
-
-// patience bounds every wait: no test measures time, so it only has to be longer than the slowest machine.
-const patience = 2 * time.Minute
-
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); !ok(); time.Sleep(pollEvery) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %s: %s", patience, what)
 		}
 	}
 }

@@ -4,7 +4,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 func TestProgramReceivesCommandsOnStandardInput(t *testing.T) {
@@ -17,11 +18,7 @@ echo "ready with $*"; while read -r line; do echo "heard $line"; done; echo over
 		t.Errorf("log %q lacks %q", p.Log(), want)
 	}
 	p.Tell(t, "stop here")
-	for deadline := time.Now().Add(time.Minute); !strings.Contains(p.Log(), "heard stop here\n"); time.Sleep(pollEvery) {
-		if time.Now().After(deadline) {
-			t.Fatalf("log: %s", p.Log())
-		}
-	}
+	harness.Await(t, "the answer", func() bool { return strings.Contains(p.Log(), "heard stop here\n") })
 	p.Kill(t)
 	if got := judge(t, func(t testing.TB) { p.Tell(t, "again") }); got.outcome != "failed" || !strings.Contains(got.message, `copy: telling it "again"`) {
 		t.Errorf("%s: %s", got.outcome, got.message)

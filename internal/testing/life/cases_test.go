@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
-	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
@@ -227,7 +227,7 @@ func (l *life) truncateOrders() { l.elect(l.source, l.oracle.source, l.endsAtSta
 
 // elect ends orders-0 at an offset on one cluster, and then writes more records to the source.
 func (l *life) elect(c *kfake.Cluster, client *kgo.Client, end int64) {
-	_, err := unclean.Elect(l.ctx, c, client, "orders", 0, end)
+	_, err := fakekafka.ElectUncleanly(l.ctx, c, client, "orders", 0, end)
 	l.must(err)
 	l.unrepaired["orders"] = true
 	l.observe("orders")

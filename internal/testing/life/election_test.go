@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
-	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
@@ -38,7 +38,7 @@ func electDuringWatch(t *testing.T, o workspace.WatchOptions) {
 				}
 			}
 			elect := func(end int64) {
-				if _, err := unclean.Elect(l.ctx, l.target, l.oracle.target, "orders", 0, end); err != nil {
+				if _, err := fakekafka.ElectUncleanly(l.ctx, l.target, l.oracle.target, "orders", 0, end); err != nil {
 					t.Error(err)
 				}
 			}

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
-	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
@@ -36,7 +36,7 @@ func (l *life) electUncleanly() bool {
 	}
 	// The old job's copies stay, because no repair begins before the cutover.
 	keep := max(info.HighWatermark-pick[int64](l, 0, 2, 6, 20), l.endsAtStart[side+p.String()])
-	end, err := unclean.Elect(l.ctx, cluster, client, p.topic, p.index, keep)
+	end, err := fakekafka.ElectUncleanly(l.ctx, cluster, client, p.topic, p.index, keep)
 	l.must(err)
 	l.note("an election ends %s on the %s at %d instead of %d", p, side, end, info.HighWatermark)
 	l.unrepaired[p.topic] = l.unrepaired[p.topic] || end < info.HighWatermark

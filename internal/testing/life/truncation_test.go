@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
@@ -28,7 +28,7 @@ func (l *life) truncate(c *kfake.Cluster, p partition, end int64) {
 		side, client = "source", l.oracle.source
 	}
 	l.note("an election ends %s on the %s at %d", p, side, end)
-	_, err := unclean.Elect(l.ctx, c, client, p.topic, p.index, end)
+	_, err := fakekafka.ElectUncleanly(l.ctx, c, client, p.topic, p.index, end)
 	l.must(err)
 	time.Sleep(6 * time.Second) // the worker's clients find the new leader
 }

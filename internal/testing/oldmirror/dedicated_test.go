@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/base/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
@@ -50,7 +51,7 @@ func TestDedicatedMode(t *testing.T) {
 		s.keepWriting(t)
 	}
 	for _, s := range []*site{a, b} {
-		eventually(t, func() error {
+		harness.Eventually(t, func() error {
 			return errors.Join(s.hasDeleted(t.Context(), "orders", "clicks", "app-repartition"), s.other.hasDeleted(t.Context(), s.alias+".orders", s.alias+".clicks"))
 		})
 	}

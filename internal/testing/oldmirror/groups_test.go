@@ -14,6 +14,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // The checkpoint connector syncs only the first two groups.
@@ -47,7 +49,7 @@ func (s side) commit(ctx context.Context, group string, beforeEnd int64) error {
 // awaitSync waits until the checkpoint connector has given a group an offset for each partition.
 func (m *Mirror) awaitSync(t *testing.T, group string) {
 	t.Helper()
-	eventually(t, func() error {
+	harness.Eventually(t, func() error {
 		offsets, err := m.target.admin.FetchOffsets(t.Context(), group)
 		if got, want := len(offsets.Sorted()), len(partitionsOf(groupTopics)); err == nil && got < want {
 			return fmt.Errorf("the group %s has %d offsets on the target, want %d", group, got, want)

@@ -22,6 +22,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/compare"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
@@ -81,7 +82,7 @@ func (s side) setPolicy(t *testing.T, topic, policy string) {
 func (s side) emptySegment(t *testing.T, topic, policy string, since time.Time) {
 	t.Helper()
 	s.setPolicy(t, topic, policy)
-	eventually(t, func() error {
+	harness.Eventually(t, func() error {
 		partition := kmsg.NewListOffsetsRequestTopicPartition()
 		partition.Timestamp = since.UnixMilli()
 		request := kmsg.NewPtrListOffsetsRequest()
@@ -136,7 +137,7 @@ func (l *logs) testComplete(t *testing.T) {
 		s.emptySegment(t, topic, "compact", l.since)
 		var offsets kadm.Offsets
 		offsets.AddOffset(topic, 0, next, -1)
-		eventually(t, func() error { return s.admin.CommitAllOffsets(t.Context(), "billing", offsets) })
+		harness.Eventually(t, func() error { return s.admin.CommitAllOffsets(t.Context(), "billing", offsets) })
 	}
 	if r := l.compare(t, t.TempDir(), 0, "--topic complete --since 1h"); r.Copied != 50 {
 		t.Errorf("%d keys are copied, want 50", r.Copied)
@@ -154,7 +155,7 @@ func (l *logs) testLostTombstone(t *testing.T) {
 	log[tombstoneAt].Key, log[tombstoneAt].Value = []byte("gone"), nil
 	l.source.add(t, topic, log)
 	l.source.setPolicy(t, topic, "compact,delete")
-	eventually(t, func() error { // only a later pass of the cleaner purges the tombstone
+	harness.Eventually(t, func() error { // only a later pass of the cleaner purges the tombstone
 		more := updates(1100)
 		l.source.add(t, topic, more)
 		log = append(log, more...)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/base/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
@@ -267,7 +268,7 @@ func (m *Mirror) transact(ctx context.Context, records []*kgo.Record, end kgo.Tr
 // awaitCopies waits until the target has all that was written. No records may be written meanwhile.
 func (m *Mirror) awaitCopies(t testing.TB) {
 	t.Helper()
-	eventually(t, func() error {
+	harness.Eventually(t, func() error {
 		ends, err := m.target.admin.ListEndOffsets(t.Context(), m.target.names(m.topics)...)
 		if err != nil {
 			return err
@@ -288,11 +289,11 @@ func (m *Mirror) age(t testing.TB) {
 		must(t, s.alter(t.Context(), m.topics, topic.retentionSettings))
 	}
 	for _, s := range m.sides() {
-		eventually(t, func() error { return s.trimmed(t.Context(), m.where(topic.expires)) })
+		harness.Eventually(t, func() error { return s.trimmed(t.Context(), m.where(topic.expires)) })
 		must(t, s.alter(t.Context(), m.topics, topic.cleanerSettings))
 	}
 	for _, s := range m.sides() {
-		eventually(t, func() error {
+		harness.Eventually(t, func() error {
 			return s.cleaned(t.Context(), m.where(func(t topic) bool { return t.kind == compacted }))
 		})
 	}
@@ -352,18 +353,6 @@ func partitionsOf(topics []topic) (all []partition) {
 		}
 	}
 	return all
-}
-
-// eventually fails t if check still returns an error after two minutes.
-func eventually(t testing.TB, check func() error) {
-	t.Helper()
-	deadline := time.Now().Add(2 * time.Minute)
-	for err := check(); err != nil; err = check() {
-		if time.Now().After(deadline) {
-			t.Fatalf("after two minutes: %v", err)
-		}
-		must(t, ctxtime.Sleep(t.Context(), 250*time.Millisecond))
-	}
 }
 
 func must(t testing.TB, err error) {

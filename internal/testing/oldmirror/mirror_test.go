@@ -9,13 +9,13 @@ import (
 	"flag"
 	"fmt"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/compare"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 var (
@@ -50,11 +50,8 @@ func buildProgram(t *testing.T) {
 	if *program != "" {
 		return
 	}
-	*program = filepath.Join(t.TempDir(), "flinkmm2")
+	*program = harness.Program(t)
 	t.Cleanup(func() { *program = "" })
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", *program, "../../../cmd/flinkmm2").CombinedOutput(); err != nil {
-		t.Fatalf("building the program: %v\n%s", err, out)
-	}
 }
 
 // requireHealthy runs a command again and again, and returns how often it has proven the mirror in a few lines.

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
@@ -34,9 +35,9 @@ func aclCases() []jobCase {
 	}
 }
 
-// secured returns a stage with its own brokers, which enforce ACLs, and no worker. The users li and mm2
+// secured returns a site with its own brokers, which enforce ACLs, and no worker. The users li and mm2
 // log in with SCRAM. The test and the Flink job do not log in, and are super users.
-func (s *stage) secured(t testing.TB) *stage {
+func secured(t testing.TB, s lab.Site) lab.Site {
 	t.Helper()
 	listener := lab.Listener{Name: scramListener, Protocol: "SASL_PLAINTEXT", Properties: lab.Properties{
 		"sasl.enabled.mechanisms":        "SCRAM-SHA-512",
@@ -53,7 +54,8 @@ func (s *stage) secured(t testing.TB) *stage {
 		})
 		must(t, errors.Join(err, altered.Error()))
 	}
-	return &stage{l, s.program}
+	s.Lab = l
+	return s
 }
 
 func grantAndRollBack(m *migration) {
@@ -61,8 +63,8 @@ func grantAndRollBack(m *migration) {
 	m.prepareWithACLs([]string{"--topics", kept.from, "--rename", renamed.from + "=" + renamed.to}, nil)
 	m.migrateWithACLs()
 	m.run(0, "-f", "migration.yaml", "rollback", "--rewrite-savepoint", "back", "--flink-stopped", "stopped-with-savepoint", "--reason", "the cutover stopped it", "--by", "li")
-	m.job.Restore = filepath.Join(m.dir, "back")
-	m.session.Submit(m.t, m.job)
+	m.job.Restore = filepath.Join(m.Dir, "back")
+	m.session.Submit(m.T, m.job)
 	m.count()
 }
 
@@ -73,27 +75,27 @@ func grantAndAddATopic(m *migration) {
 	m.prepareWithACLs(pattern, pattern)
 	m.narrowACL(m.Source, kadm.OpDescribeConfigs)
 	m.narrowACL(m.Target, kadm.OpCreate)
-	m.expect(m.run(3, cutover("--dry-run")...).all(), "source/rights", "DescribeConfigs on topic:"+m.prefix, "target/rights", "Create on topic:"+m.prefix)
-	m.grant(m.run(3, "-f", "migration.yaml", "acls", "--missing").stdout)
+	m.expect(m.run(3, cutover("--dry-run")...).All(), "source/rights", "DescribeConfigs on topic:"+m.prefix, "target/rights", "Create on topic:"+m.prefix)
+	m.grant(m.run(3, "-f", "migration.yaml", "acls", "--missing").Stdout)
 	m.migrateWithACLs()
 	later := m.prefix + ".later"
 	m.addSource(route{later, later})
-	m.expect(m.run(0, "-f", "migration.yaml", "watch", "-o", "wide").stdout, later+"-5")
+	m.expect(m.run(0, "-f", "migration.yaml", "watch", "-o", "wide").Stdout, later+"-5")
 	m.count()
 }
 
 // narrowACL replaces the connector's ACL for the topics of the pattern with one for the first topic.
 func (m *migration) narrowACL(broker *lab.Broker, op kadm.ACLOperation) {
-	m.t.Helper()
-	c := client(m.t, broker)
+	m.T.Helper()
+	c := client(m.T, broker)
 	defer c.Close()
 	wide := kadm.NewACLs().Allow("User:mm2").AllowHosts().Topics(m.prefix + ".").ResourcePatternType(kadm.ACLPatternPrefixed).Operations(op)
-	results, err := kadm.NewClient(c).DeleteACLs(m.t.Context(), wide)
+	results, err := kadm.NewClient(c).DeleteACLs(m.T.Context(), wide)
 	if err != nil || len(results) != 1 || len(results[0].Deleted) != 1 {
-		m.t.Fatalf("deleted %+v (%v), want one ACL for %s", results, err, op)
+		m.T.Fatalf("deleted %+v (%v), want one ACL for %s", results, err, op)
 	}
 	// A broker applies changes in order, so the wide ACL is gone when the new one is there.
-	createACLs(m.t, broker, []string{"--allow-principal", "User:mm2", "--operation", op.String(), "--topic", m.routes[0].from})
+	createACLs(m.T, broker, []string{"--allow-principal", "User:mm2", "--operation", op.String(), "--topic", m.routes[0].from})
 }
 
 // prepareWithACLs grants the ACLs that the program prints for the topic flags, starts a worker, and
@@ -105,20 +107,20 @@ func (m *migration) prepareWithACLs(topicFlags, initFlags []string) {
 		for key, value := range flinklab.SCRAM("SCRAM-SHA-512", "li", scramPassword) {
 			text = fmt.Appendf(text, "%s=%s\n", key, value)
 		}
-		must(m.t, os.WriteFile(filepath.Join(m.dir, side+".properties"), text, 0o600))
+		must(m.T, os.WriteFile(filepath.Join(m.Dir, side+".properties"), text, 0o600))
 		logins = append(logins, "--"+side+"-properties", side+".properties")
 	}
 	job := slices.Concat(logins, []string{"--flink", m.flink, "--job", m.job.Name})
-	page := m.run(0, append([]string{"assess"}, job...)...).stdout
+	page := m.run(0, append([]string{"assess"}, job...)...).Stdout
 	if m.expect(page, "the source's ACLs do not let this user describe topic", "the acls command"); strings.Contains(page, "does not have") {
-		m.t.Error("assess says that a topic is missing, although it is only hidden")
+		m.T.Error("assess says that a topic is missing, although it is only hidden")
 	}
 
 	workers := []string{"--connect-group", workerGroup, "--connect-topics", fmt.Sprintf("%s-configs,%[1]s-offsets,%[1]s-status", workerGroup)}
 	acls := slices.Concat([]string{"acls", "--connect-principal", "User:mm2", "--group", m.job.Name}, workers, logins, topicFlags)
-	script, missing := m.run(0, acls...).stdout, m.run(3, append(acls, "--missing")...).stdout
+	script, missing := m.run(0, acls...).Stdout, m.run(3, append(acls, "--missing")...).Stdout
 	if !slices.Equal(slices.Sorted(strings.Lines(script)), slices.Sorted(strings.Lines(missing))) {
-		m.t.Error("the brokers have no ACL, but --missing does not print all of them")
+		m.T.Error("the brokers have no ACL, but --missing does not print all of them")
 	}
 	m.grant(script)
 
@@ -126,25 +128,25 @@ func (m *migration) prepareWithACLs(topicFlags, initFlags []string) {
 	connector := []string{"--connect", m.Worker.RESTURL, "--connect-principal", "User:mm2", "--source-security", login, "--target-security", login}
 	m.run(0, slices.Concat([]string{"init", "--group", m.job.Name}, connector, job, initFlags)...)
 	m.attest()
-	m.edit("flushTimeout: 30s", "flushTimeout: 2s")
+	m.Edit(migrationFile, "flushTimeout: 30s", "flushTimeout: 2s")
 }
 
 // migrateWithACLs runs every step up to the proof. No ACL may be missing.
 func (m *migration) migrateWithACLs() {
-	m.expect(m.run(0, "-f", "migration.yaml", "acls", "--missing").stdout, "no missing ACLs")
+	m.expect(m.run(0, "-f", "migration.yaml", "acls", "--missing").Stdout, "no missing ACLs")
 	m.run(0, "-f", "migration.yaml", "rehearse")
 	draft := m.run(0, cutover("--dry-run")...)
-	if text := draft.all(); strings.Contains(text, "AUTHORIZATION_FAILED") || strings.Contains(text, "/rights") {
-		m.t.Error("the dry run has a finding about ACLs")
+	if text := draft.All(); strings.Contains(text, "AUTHORIZATION_FAILED") || strings.Contains(text, "/rights") {
+		m.T.Error("the dry run has a finding about ACLs")
 	}
-	m.approve(m.digest(draft))
+	m.approve(m.Digest(draft))
 	m.awaitCopying()
 	m.run(0, "-f", "migration.yaml", "watch")
 }
 
 // startSecuredWorker starts a worker that logs in as mm2, and returns the connector's login for init.
 func (m *migration) startSecuredWorker() string {
-	secrets := filepath.Join(m.t.TempDir(), "secrets")
+	secrets := filepath.Join(m.T.TempDir(), "secrets")
 	properties := lab.Properties{
 		"offset.flush.timeout.ms": "2000", "config.providers": "file", "config.providers.file.class": "org.apache.kafka.common.config.provider.FileConfigProvider",
 	}
@@ -154,8 +156,8 @@ func (m *migration) startSecuredWorker() string {
 			properties[prefix+key] = value
 		}
 	}
-	must(m.t, os.WriteFile(secrets, []byte("jaas="+login["sasl.jaas.config"]+"\n"), 0o600))
-	m.Worker = m.StartWorker(m.t, lab.WorkerOptions{Bootstrap: m.Target.Listeners[scramListener], Group: workerGroup, Properties: properties, OffsetFlushInterval: time.Second})
+	must(m.T, os.WriteFile(secrets, []byte("jaas="+login["sasl.jaas.config"]+"\n"), 0o600))
+	m.Worker = m.StartWorker(m.T, lab.WorkerOptions{Bootstrap: m.Target.Listeners[scramListener], Group: workerGroup, Properties: properties, OffsetFlushInterval: time.Second})
 	return "sasl.jaas.config=${file:" + secrets + ":jaas}"
 }
 
@@ -163,20 +165,20 @@ func (m *migration) startSecuredWorker() string {
 // seconds to start, a function prints its arguments, and the test creates those ACLs.
 func (m *migration) grant(script string) {
 	const tool = `kafka-acls.sh() { printf '%s\t' "$@"; echo; }` + "\n"
-	shell := exec.CommandContext(m.t.Context(), "bash", "-euc", tool+script)
+	shell := exec.CommandContext(m.T.Context(), "bash", "-euc", tool+script)
 	shell.Env = append(os.Environ(), "SOURCE_ADMIN_PROPERTIES=source admin", "TARGET_ADMIN_PROPERTIES=target admin")
 	out, err := shell.CombinedOutput()
 	if err != nil {
-		m.t.Fatalf("the script fails: %v\n%s", err, out)
+		m.T.Fatalf("the script fails: %v\n%s", err, out)
 	}
 	for line := range strings.Lines(string(out)) {
 		args := strings.Split(strings.TrimSpace(line), "\t")
 		brokers := map[string]*lab.Broker{"source admin": m.Source, "target admin": m.Target}
 		broker := brokers[args[3]]
 		if broker == nil || !slices.Equal(args[:5], []string{"--bootstrap-server", broker.Listeners[scramListener], "--command-config", args[3], "--add"}) {
-			m.t.Fatalf("%q does not add an ACL as the cluster's administrator", args)
+			m.T.Fatalf("%q does not add an ACL as the cluster's administrator", args)
 		}
-		createACLs(m.t, broker, args[5:])
+		createACLs(m.T, broker, args[5:])
 	}
 }
 
@@ -218,7 +220,7 @@ func createACLs(t testing.TB, broker *lab.Broker, args []string) {
 		err = errors.Join(err, one.Err)
 	}
 	must(t, err)
-	await(t, "the ACLs", func() bool {
+	harness.Await(t, "the ACLs", func() bool {
 		all, err := admin.DescribeACLs(t.Context(), acls)
 		return err == nil && !slices.ContainsFunc(all, func(r kadm.DescribeACLsResult) bool { return len(r.Described) == 0 })
 	})

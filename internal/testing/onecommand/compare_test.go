@@ -61,10 +61,10 @@ func orders(t testing.TB, broker *lab.Broker, topic string) map[order]int {
 // compare checks that the target has every source record, and returns how many other records it
 // has. The load must have stopped.
 func (m *migration) compare(r route) int {
-	m.t.Helper()
-	source := orders(m.t, m.Source, r.from)
+	m.T.Helper()
+	source := orders(m.T, m.Source, r.from)
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(500 * time.Millisecond) {
-		target, missing, extra := orders(m.t, m.Target, r.to), 0, 0
+		target, missing, extra := orders(m.T, m.Target, r.to), 0, 0
 		for value := range source {
 			if target[value] == 0 && m.optional[value] == 0 {
 				missing++
@@ -74,9 +74,9 @@ func (m *migration) compare(r route) int {
 			extra += n - source[value]
 		}
 		if missing == 0 || time.Now().After(deadline) {
-			m.t.Logf("independent comparison of %s: %d records, %d missing, %d duplicated or foreign", r.from, len(source), missing, extra)
+			m.T.Logf("independent comparison of %s: %d records, %d missing, %d duplicated or foreign", r.from, len(source), missing, extra)
 			if missing > 0 {
-				m.t.Errorf("%s lacks %d records", r.to, missing)
+				m.T.Errorf("%s lacks %d records", r.to, missing)
 			}
 			return extra
 		}
@@ -94,28 +94,28 @@ func repeats(t testing.TB, broker *lab.Broker, topic string) (count int) {
 
 // awaitCopying waits until a record that is written after this call reaches each target topic.
 func (m *migration) awaitCopying() {
-	m.t.Helper()
+	m.T.Helper()
 	for _, r := range m.routes {
 		m.awaitCopyingTo(m.Target, r)
 	}
 }
 
 func (m *migration) awaitCopyingTo(target *lab.Broker, r route) {
-	m.t.Helper()
+	m.T.Helper()
 	var written int
-	for _, end := range ends(m.t, m.Source, r.from) {
+	for _, end := range ends(m.T, m.Source, r.from) {
 		written += int(end)
 	}
-	c := client(m.t, target, kgo.ConsumeTopics(r.to), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	c := client(m.T, target, kgo.ConsumeTopics(r.to), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(m.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(m.T.Context(), patience)
 	defer cancel()
 	for ctx.Err() == nil {
 		for _, record := range c.PollFetches(ctx).Records() {
-			if decode[order](m.t, record.Value).ID > written {
+			if decode[order](m.T, record.Value).ID > written {
 				return
 			}
 		}
 	}
-	m.t.Fatalf("nothing is being copied to %s", r.to)
+	m.T.Fatalf("nothing is being copied to %s", r.to)
 }

@@ -98,7 +98,7 @@ func (c jobCase) selectedVersions() []string {
 }
 
 func TestInitAndCutover(t *testing.T) {
-	s := newStage(t)
+	s := lab.StartSite(t, lab.Options{})
 	session := sharedSessions(t)
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -111,9 +111,9 @@ func TestInitAndCutover(t *testing.T) {
 				t.Run(c.name+"/"+version, func(t *testing.T) {
 					on := s
 					if c.secured {
-						on = s.secured(t)
+						on = secured(t, s)
 					}
-					c.do(c.start(on.user(t), version, session))
+					c.do(c.start(newUser(t, on), version, session))
 				})
 			})
 		}
@@ -154,7 +154,7 @@ func (c jobCase) start(u *user, version string, session func(testing.TB, string)
 	m.load.partitions, m.load.large = cmp.Or(c.load.partitions, 6), m.job.Producer["max.request.size"] != ""
 	m.load.backlog, m.load.perSecond, m.load.every = 100, 100, 200*time.Millisecond
 	if c.job.Kind == flinklab.Union {
-		m.third = lab.Start(u.t, lab.Options{BrokersOnly: true}).Target
+		m.third = lab.Start(u.T, lab.Options{BrokersOnly: true}).Target
 		m.job.SecondTarget = m.third.Bootstrap
 	}
 	if c.routes == nil {
@@ -170,15 +170,15 @@ func (c jobCase) start(u *user, version string, session func(testing.TB, string)
 		m.job.From, m.job.Topics = m.routes[0].from, nil
 	}
 	if c.application {
-		m.flink = flinklab.StartApplication(u.t, version, m.job).URL
+		m.flink = flinklab.StartApplication(u.T, version, m.job).URL
 	} else {
-		m.session = session(u.t, version)
+		m.session = session(u.T, version)
 		m.flink = m.session.URL
-		m.jobID = m.session.Submit(u.t, m.job)
+		m.jobID = m.session.Submit(u.T, m.job)
 	}
 	m.awaitCopying()
 	if c.job.FromLatest {
-		m.optional = orders(u.t, u.Source, m.job.From)
+		m.optional = orders(u.T, u.Source, m.job.From)
 	}
 	return m
 }
@@ -202,11 +202,11 @@ type migration struct {
 
 // addRoute puts the prefix before both names, creates the topics, and starts a load.
 func (m *migration) addRoute(r route) route {
-	m.t.Helper()
+	m.T.Helper()
 	r = route{m.prefix + r.from, m.prefix + r.to}
-	createTopic(m.t, m.Target, r.to, m.load.partitions)
+	createTopic(m.T, m.Target, r.to, m.load.partitions)
 	if m.third != nil {
-		createTopic(m.t, m.third, r.to, m.load.partitions)
+		createTopic(m.T, m.third, r.to, m.load.partitions)
 	}
 	m.addSource(r)
 	return r
@@ -214,21 +214,21 @@ func (m *migration) addRoute(r route) route {
 
 // addSource creates the source topic of a route, and starts a load.
 func (m *migration) addSource(r route) {
-	m.t.Helper()
-	createTopic(m.t, m.Source, r.from, m.load.partitions)
+	m.T.Helper()
+	createTopic(m.T, m.Source, r.from, m.load.partitions)
 	m.routes = append(m.routes, r)
 	l := m.load
 	l.topic = r.from
-	m.stopLoads = append(m.stopLoads, l.start(m.t, m.Source))
+	m.stopLoads = append(m.stopLoads, l.start(m.T, m.Source))
 }
 
 func approveAndRollBack(m *migration) {
 	m.approve(m.draft())
 	m.awaitCopying()
-	m.edit("flushTimeout: 30s", "flushTimeout: 5s") // the worker's; the rollback waits this long
+	m.Edit(migrationFile, "flushTimeout: 30s", "flushTimeout: 5s") // the worker's; the rollback waits this long
 	m.run(0, "-f", "migration.yaml", "rollback", "--rewrite-savepoint", "back", "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted", "--by", "li")
-	m.job.Restore = filepath.Join(m.dir, "back")
-	m.session.Submit(m.t, m.job)
+	m.job.Restore = filepath.Join(m.Dir, "back")
+	m.session.Submit(m.T, m.job)
 	m.count()
 }
 
@@ -238,7 +238,7 @@ func addALaterTopic(m *migration) {
 	m.approve(m.dryRun())
 	later := m.prefix + ".later"
 	m.addSource(route{later, later})
-	m.expect(m.run(0, "-f", "migration.yaml", "watch", "-o", "wide").stdout, later+"-5")
+	m.expect(m.run(0, "-f", "migration.yaml", "watch", "-o", "wide").Stdout, later+"-5")
 	m.count()
 }
 
@@ -248,10 +248,10 @@ func approveInAdvance(m *migration) {
 
 func approveWithoutWaiver(m *migration) {
 	draft := m.draft()
-	text, err := os.ReadFile(filepath.Join(m.dir, "migration.yaml"))
-	must(m.t, err)
+	text, err := os.ReadFile(filepath.Join(m.Dir, "migration.yaml"))
+	must(m.T, err)
 	if bytes.Contains(text, []byte("\naccept:")) || m.edited > 3 {
-		m.t.Errorf("%d lines were edited, want three and no waiver:\n%s", m.edited, text)
+		m.T.Errorf("%d lines were edited, want three and no waiver:\n%s", m.edited, text)
 	}
 	m.finish(draft)
 }
@@ -259,12 +259,12 @@ func approveWithoutWaiver(m *migration) {
 func approveAtTheHalt(m *migration) {
 	m.initialize(m.flink, m.job.Name)
 	halt := m.run(3, cutover()...)
-	m.expect(halt.stderr, "the plan needs a person's approval", "flink run --fromSavepoint")
-	m.finish(m.digest(halt))
+	m.expect(halt.Stderr, "the plan needs a person's approval", "flink run --fromSavepoint")
+	m.finish(m.Digest(halt))
 }
 
 func killAfterTheStop(m *migration) {
-	ctx, kill := context.WithCancel(m.t.Context())
+	ctx, kill := context.WithCancel(m.T.Context())
 	defer kill()
 	var stops atomic.Int32
 	dead := make(chan struct{})
@@ -278,11 +278,11 @@ func killAfterTheStop(m *migration) {
 	draft := m.draft()
 	func() {
 		defer close(dead)
-		m.runUntil(ctx, killed, cutover("--approve", draft)...)
+		m.runUntil(ctx, lab.Killed, cutover("--approve", draft)...)
 	}()
 	m.finish(draft)
 	if n := stops.Load(); n != 1 {
-		m.t.Errorf("Flink received %d stop requests, want 1", n)
+		m.T.Errorf("Flink received %d stop requests, want 1", n)
 	}
 }
 
@@ -291,68 +291,68 @@ func failTheSavepoint(m *migration) {
 	m.interceptStop(func(directory string, send func()) {
 		once.Do(func() { // Flink cannot create the directory if a file has its name
 			if err := os.WriteFile(strings.TrimPrefix(directory, "file://"), nil, 0o600); err != nil {
-				m.t.Error(err)
+				m.T.Error(err)
 			}
 		})
 		send()
 	})
 	draft := m.draft()
-	m.expect(m.run(1, cutover("--approve", draft)...).stderr, "the Flink job was not stopped", "still copies records")
+	m.expect(m.run(1, cutover("--approve", draft)...).Stderr, "the Flink job was not stopped", "still copies records")
 	m.awaitCopying()
 	m.finish(draft)
 }
 
 func refuseJob(m *migration) {
 	flags := m.jobFlags(m.flink, m.job.Name)
-	m.expect(m.run(3, append([]string{"assess"}, flags...)...).stdout, "cannot be replaced")
+	m.expect(m.run(3, append([]string{"assess"}, flags...)...).Stdout, "cannot be replaced")
 	m.run(3, m.initCommand(m.flink, m.job.Name)...)
-	if files, err := os.ReadDir(m.dir); err != nil || len(files) > 0 {
-		m.t.Errorf("init wrote %v (%v), want no file", files, err)
+	if files, err := os.ReadDir(m.Dir); err != nil || len(files) > 0 {
+		m.T.Errorf("init wrote %v (%v), want no file", files, err)
 	}
 }
 
 // draft runs init and a dry run, and returns the draft's digest.
 func (m *migration) draft() string {
-	m.t.Helper()
+	m.T.Helper()
 	m.initialize(m.flink, m.job.Name)
 	return m.dryRun()
 }
 
 func (m *migration) dryRun() (digest string) {
-	m.t.Helper()
-	return m.digest(m.run(0, cutover("--dry-run")...))
+	m.T.Helper()
+	return m.Digest(m.run(0, cutover("--dry-run")...))
 }
 
 // finish approves the digest, and checks the result.
 func (m *migration) finish(digest string) {
-	m.t.Helper()
+	m.T.Helper()
 	m.approve(digest)
 	m.count()
 }
 
 func (m *migration) approve(digest string) {
-	m.t.Helper()
+	m.T.Helper()
 	m.approveAndExpect(digest, "The cutover is done and proven. Copying paused for")
 }
 
 func (m *migration) approveAndExpect(digest string, phrases ...string) {
-	m.t.Helper()
-	m.expect(m.run(0, cutover("--approve", digest)...).stdout, phrases...)
+	m.T.Helper()
+	m.expect(m.run(0, cutover("--approve", digest)...).Stdout, phrases...)
 	m.run(0, "audit", "state/evidence.tar")
 }
 
 // count checks that the target has every record, and only the announced duplicates.
 func (m *migration) count() {
-	m.t.Helper()
+	m.T.Helper()
 	if duplicates, want := m.compareAll(), m.announcedDuplicates(); duplicates != want {
-		m.t.Errorf("the target has %d duplicated or foreign records, want %d", duplicates, want)
+		m.T.Errorf("the target has %d duplicated or foreign records, want %d", duplicates, want)
 	}
 }
 
 // compareAll checks that every topic is being copied, stops the load, and compares both clusters.
 // It returns how many duplicated or foreign records the target has.
 func (m *migration) compareAll() int {
-	m.t.Helper()
+	m.T.Helper()
 	m.awaitCopying()
 	for _, stop := range m.stopLoads {
 		stop()
@@ -377,16 +377,16 @@ func (m *migration) announcedDuplicates() int {
 type forecast struct{ Records, AtMost int }
 
 func (m *migration) forecast() forecast {
-	text, err := os.ReadFile(filepath.Join(m.dir, "state", "preflight.json"))
-	must(m.t, err)
-	return decode[struct{ Forecast forecast }](m.t, text).Forecast
+	text, err := os.ReadFile(filepath.Join(m.Dir, "state", "preflight.json"))
+	must(m.T, err)
+	return decode[struct{ Forecast forecast }](m.T, text).Forecast
 }
 
 func (m *migration) expect(text string, phrases ...string) {
-	m.t.Helper()
+	m.T.Helper()
 	for _, phrase := range phrases {
 		if !strings.Contains(text, phrase) {
-			m.t.Errorf("the output does not say %q", phrase)
+			m.T.Errorf("the output does not say %q", phrase)
 		}
 	}
 }
@@ -395,7 +395,7 @@ func (m *migration) expect(text string, phrases ...string) {
 // call send to forward it. The program gets Flink's response when handle returns.
 func (m *migration) interceptStop(handle func(directory string, send func())) {
 	flink, err := url.Parse(m.flink)
-	must(m.t, err)
+	must(m.T, err)
 	proxy := httputil.NewSingleHostReverseProxy(flink)
 	// Like an application cluster that has exited, the proxy then gives no response.
 	proxy.ErrorHandler = func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }
@@ -407,7 +407,7 @@ func (m *migration) interceptStop(handle func(directory string, send func())) {
 		var stop struct{ TargetDirectory string }
 		body, err := io.ReadAll(r.Body)
 		if err = cmp.Or(err, json.Unmarshal(body, &stop)); err != nil {
-			m.t.Errorf("the stop request: %v", err)
+			m.T.Errorf("the stop request: %v", err)
 		}
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		response := httptest.NewRecorder()
@@ -416,6 +416,6 @@ func (m *migration) interceptStop(handle func(directory string, send func())) {
 		w.WriteHeader(response.Code)
 		w.Write(response.Body.Bytes())
 	}))
-	m.t.Cleanup(server.Close)
+	m.T.Cleanup(server.Close)
 	m.flink = server.URL
 }

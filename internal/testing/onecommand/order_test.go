@@ -16,6 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
+	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -26,7 +28,7 @@ const consumerLag = 20 * time.Second
 //
 //nolint:tparallel // the servers of other tests would lengthen the pause beyond consumerLag
 func TestKeyOrder(t *testing.T) {
-	s := newStage(t)
+	s := lab.StartSite(t, lab.Options{})
 	session := flinklab.StartSession(t, flink1)
 	for topic, setting := range map[string]string{
 		"drained": "drain: 2m",
@@ -34,7 +36,7 @@ func TestKeyOrder(t *testing.T) {
 	} {
 		t.Run(topic, func(t *testing.T) {
 			t.Parallel()
-			m := &migration{user: s.user(t), session: session, flink: session.URL}
+			m := &migration{user: newUser(t, s), session: session, flink: session.URL}
 			createTopic(t, s.Source, topic, 2)
 			createTopic(t, s.Target, topic, 6)
 			written, stopLoad := m.numberedLoad(topic)
@@ -48,7 +50,7 @@ func TestKeyOrder(t *testing.T) {
 			awaitConsumers := func() {
 				n := int(written.Load())
 				for name, seen := range consumers {
-					await(t, "the "+name+" consumer", func() bool { return seen.hasAll(n) })
+					harness.Await(t, "the "+name+" consumer", func() bool { return seen.hasAll(n) })
 				}
 			}
 			awaitConsumers()
@@ -56,12 +58,12 @@ func TestKeyOrder(t *testing.T) {
 			// Without the target's name, init asks whether the Flink consumer passes the records on.
 			m.run(0, m.initCommand(m.flink, m.job.Name, "--rename", topic+"="+topic)...)
 			m.attest()
-			m.edit("# drain: 5m", setting, "flushTimeout: 30s", "flushTimeout: 5s")
+			m.Edit(migrationFile, "# drain: 5m", setting, "flushTimeout: 30s", "flushTimeout: 5s")
 			draft := m.run(0, cutover("--dry-run")...)
 			if topic == "drained" {
-				m.expect(draft.stdout, "flink-drained", "plain-drained", "The expected wait is")
+				m.expect(draft.Stdout, "flink-drained", "plain-drained", "The expected wait is")
 			}
-			m.approve(m.digest(draft))
+			m.approve(m.Digest(draft))
 			awaitConsumers()
 			for name, seen := range consumers {
 				late := seen.takeLate()
@@ -72,7 +74,7 @@ func TestKeyOrder(t *testing.T) {
 			}
 
 			m.run(0, "-f", "migration.yaml", "rollback", "--rewrite-savepoint", "back", "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted", "--by", "li")
-			m.job.Restore = filepath.Join(m.dir, "back")
+			m.job.Restore = filepath.Join(m.Dir, "back")
 			session.Submit(t, m.job)
 			stopLoad()
 			awaitConsumers()
@@ -89,8 +91,8 @@ func TestKeyOrder(t *testing.T) {
 
 // numberedLoad writes 500 records a second with 41 keys to two partitions. The values count from 0.
 func (m *migration) numberedLoad(topic string) (written *atomic.Int64, stop func()) {
-	c := client(m.t, m.Source, kgo.DefaultProduceTopic(topic), kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	m.t.Cleanup(c.Close)
+	c := client(m.T, m.Source, kgo.DefaultProduceTopic(topic), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	m.T.Cleanup(c.Close)
 	written = new(atomic.Int64)
 	return written, m.repeat(func(ctx context.Context) {
 		next := time.After(100 * time.Millisecond)
@@ -101,7 +103,7 @@ func (m *migration) numberedLoad(topic string) (written *atomic.Int64, stop func
 			burst = append(burst, &kgo.Record{Partition: int32(key % 2), Key: fmt.Appendf(nil, "%s-%d", topic, key), Value: fmt.Appendf(nil, "%s %d", topic, n)})
 		}
 		if err := c.ProduceSync(context.WithoutCancel(ctx), burst...).FirstErr(); err != nil {
-			m.t.Errorf("produce: %v", err)
+			m.T.Errorf("produce: %v", err)
 		}
 		<-next
 	})
@@ -109,7 +111,7 @@ func (m *migration) numberedLoad(topic string) (written *atomic.Int64, stop func
 
 // repeat calls do in the background until stop is called or the test ends.
 func (m *migration) repeat(do func(context.Context)) (stop func()) {
-	ctx, cancel := context.WithCancel(m.t.Context())
+	ctx, cancel := context.WithCancel(m.T.Context())
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for ctx.Err() == nil {
@@ -117,15 +119,15 @@ func (m *migration) repeat(do func(context.Context)) (stop func()) {
 		}
 	})
 	stop = func() { cancel(); wg.Wait() }
-	m.t.Cleanup(stop)
+	m.T.Cleanup(stop)
 	return stop
 }
 
 // plainConsumer is a member of a group. It processes each partition separately, and commits what it has processed.
 func (m *migration) plainConsumer(topic string) *arrivals {
-	c := client(m.t, m.Target, kgo.ConsumeTopics(topic), kgo.ConsumerGroup("plain-"+topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+	c := client(m.T, m.Target, kgo.ConsumeTopics(topic), kgo.ConsumerGroup("plain-"+topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.AutoCommitMarks(), kgo.AutoCommitInterval(time.Second))
-	m.t.Cleanup(c.Close)
+	m.T.Cleanup(c.Close)
 	seen := newArrivals()
 	var queues [6][]*kgo.Record
 	m.repeat(func(ctx context.Context) {
@@ -151,14 +153,14 @@ func (m *migration) plainConsumer(topic string) *arrivals {
 // flinkConsumer is a job that writes what it reads to a topic with one partition.
 func (m *migration) flinkConsumer(topic string) *arrivals {
 	output := "seen-" + topic
-	createTopic(m.t, m.Source, output, 1)
-	m.session.Submit(m.t, flinklab.Copy{
+	createTopic(m.T, m.Source, output, 1)
+	m.session.Submit(m.T, flinklab.Copy{
 		Kind: flinklab.Hashing, Name: "flink-" + topic, Source: m.Target.Bootstrap, Target: m.Source.Bootstrap, From: topic, To: output,
 		OddLag: consumerLag, CheckpointInterval: 3 * time.Second,
 		Consumer: map[string]string{"isolation.level": "read_committed", "max.partition.fetch.bytes": "4096"},
 	})
-	c := client(m.t, m.Source, kgo.ConsumeTopics(output))
-	m.t.Cleanup(c.Close)
+	c := client(m.T, m.Source, kgo.ConsumeTopics(output))
+	m.T.Cleanup(c.Close)
 	seen := newArrivals()
 	m.repeat(func(ctx context.Context) { c.PollFetches(ctx).EachRecord(seen.add) })
 	return seen

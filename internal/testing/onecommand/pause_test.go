@@ -12,7 +12,6 @@ import (
 	"maps"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -24,8 +23,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
-	"github.com/flinkmm2/flinkmm2/internal/testing/bench/stats"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
+	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
@@ -52,22 +52,19 @@ func BenchmarkPause(b *testing.B) {
 	}
 	header, peerProgram := "| flinkmm2 cutover | Bare script | Ratio |", ""
 	if *peer != "" {
-		source := b.TempDir()
-		if out, err := exec.CommandContext(b.Context(), "sh", "-c", `git -C ../../.. archive "$0" | tar -x -C "$1"`, *peer, source).CombinedOutput(); err != nil {
-			b.Fatalf("git archive: %v\n%s", err, out)
-		}
-		header, peerProgram = header+" "+*peer+" |", build(b, source)
+		header += " " + *peer + " |"
+		peerProgram = harness.ProgramAt(b, *peer)
 	}
 	tabulate(b, header, busy, func(p *pauses) string {
 		var program, script, ofPeer []float64
 		for range *trials {
-			program = append(program, p.measure("cutover", p.by(p.program)))
+			program = append(program, p.measure("cutover", p.by(p.Program)))
 			script = append(script, p.measure("script", p.byScript))
 			if peerProgram != "" {
 				ofPeer = append(ofPeer, p.measure(*peer, p.by(peerProgram)))
 			}
 		}
-		row := fmt.Sprintf("| %s | %s | %.2f |", spread(program), spread(script), stats.Median(program)/stats.Median(script))
+		row := fmt.Sprintf("| %s | %s | %.2f |", spread(program), spread(script), harness.Median(program)/harness.Median(script))
 		if peerProgram != "" {
 			row += " " + spread(ofPeer) + " |"
 		}
@@ -83,7 +80,7 @@ func BenchmarkRehearsal(b *testing.B) {
 	tabulate(b, "| rehearse | cutover |", light, func(p *pauses) string {
 		p.rehearse, p.reported = true, nil
 		for range *trials {
-			p.measure("cutover", p.by(p.program))
+			p.measure("cutover", p.by(p.Program))
 		}
 		return fmt.Sprintf("| %s | %s |", spread(p.rehearsed), spread(p.reported))
 	})
@@ -92,20 +89,20 @@ func BenchmarkRehearsal(b *testing.B) {
 // tabulate prints a table with one row for each number of partitions.
 func tabulate(b *testing.B, header string, loadFor func(partitions int) load, row func(*pauses) string) {
 	b.Helper()
-	s := newStage(b)
+	s := lab.StartSite(b, lab.Options{})
 	session := flinklab.StartSession(b, flinklab.Flink1Tables)
 	table := []string{"| Partitions " + header, strings.Repeat("|---", strings.Count(header, "|")) + "|"}
 	for i, size := range strings.Split(*sizes, ",") {
 		partitions, err := strconv.Atoi(size)
 		must(b, err)
-		p := &pauses{stage: s, b: b, session: session, topic: "orders-" + size}
+		p := &pauses{Site: s, b: b, session: session, topic: "orders-" + size}
 		createTopic(b, s.Source, p.topic, partitions)
 		createTopic(b, s.Target, p.topic, partitions)
 		l := loadFor(partitions)
 		l.topic, l.partitions, l.backlog = p.topic, partitions, 80 // more than the delivery check reads of each partition
 		stopLoad := l.start(b, s.Source)
 		if i == 0 {
-			p.measure("warm-up", p.by(p.program))
+			p.measure("warm-up", p.by(p.Program))
 		}
 		table = append(table, "| "+size+" "+row(p))
 		stopLoad()
@@ -115,12 +112,12 @@ func tabulate(b *testing.B, header string, loadFor func(partitions int) load, ro
 }
 
 func spread(seconds []float64) string {
-	return fmt.Sprintf("%.2f s (%.2f to %.2f)", stats.Median(seconds), slices.Min(seconds), slices.Max(seconds))
+	return fmt.Sprintf("%.2f s (%.2f to %.2f)", harness.Median(seconds), slices.Min(seconds), slices.Max(seconds))
 }
 
 // pauses measures one topic. Each trial restores the job from the savepoint of the previous one.
 type pauses struct {
-	*stage
+	lab.Site
 	b                   *testing.B
 	session             *flinklab.Session
 	topic               string
@@ -149,10 +146,10 @@ func (p *pauses) measure(way string, replace func(name, id string)) float64 {
 	id := p.session.Submit(p.b, flinklab.Copy{
 		Name: name, Source: p.Source.Bootstrap, Target: p.Target.Bootstrap, From: p.topic, Restore: p.savepoint, CheckpointInterval: time.Minute,
 	})
-	await(p.b, "the job to catch up", seen.caughtUp)
+	harness.Await(p.b, "the job to catch up", seen.caughtUp)
 	flink := seen.producers()
 	replace(name, id)
-	await(p.b, "a record from MirrorMaker 2", func() bool { return len(seen.producers()) > len(flink) })
+	harness.Await(p.b, "a record from MirrorMaker 2", func() bool { return len(seen.producers()) > len(flink) })
 
 	var lastOfFlink, firstOfMM2 time.Time
 	for id, w := range seen.producers() {
@@ -178,7 +175,7 @@ func (p *pauses) measure(way string, replace func(name, id string)) float64 {
 // remove deletes a connector, and waits until its tasks have stopped writing.
 func (p *pauses) remove(connector string) {
 	p.call(http.MethodDelete, p.Worker.RESTURL+"/connectors/"+connector, nil)
-	await(p.b, "the tasks to stop", func() bool {
+	harness.Await(p.b, "the tasks to stop", func() bool {
 		before := ends(p.b, p.Target, p.topic)
 		time.Sleep(time.Second)
 		return maps.Equal(before, ends(p.b, p.Target, p.topic))
@@ -187,28 +184,29 @@ func (p *pauses) remove(connector string) {
 
 // by returns the way to replace a job with the cutover of a built flinkmm2.
 func (p *pauses) by(program string) func(name, id string) {
-	return func(name, _ string) { p.cutOver(&stage{p.Lab, program}, name) }
+	return func(name, _ string) { p.cutOver(program, name) }
 }
 
-func (p *pauses) cutOver(s *stage, name string) {
-	u := s.user(p.b)
+func (p *pauses) cutOver(program, name string) {
+	u := newUser(p.b, p.Site)
+	u.Program = program
 	u.initialize(p.session.URL, name)
-	pauseIn := func(o output) float64 {
-		return decode[struct{ PauseMillis float64 }](p.b, []byte(o.stdout)).PauseMillis / 1000
+	pauseIn := func(o lab.Output) float64 {
+		return decode[struct{ PauseMillis float64 }](p.b, []byte(o.Stdout)).PauseMillis / 1000
 	}
 	if p.rehearse {
-		u.edit("flushTimeout: 30s", "flushTimeout: 5s") // the worker's; the cleanup waits this long
+		u.Edit(migrationFile, "flushTimeout: 30s", "flushTimeout: 5s") // the worker's; the cleanup waits this long
 		rehearsal := u.run(0, "-f", "migration.yaml", "rehearse", "-o", "json")
 		p.rehearsed = append(p.rehearsed, pauseIn(rehearsal))
-		fmt.Printf("%s, rehearse: %.2f s; ms for each step: %v\n", p.topic, pauseIn(rehearsal), decode[workspace.Rehearsal](p.b, []byte(rehearsal.stdout)).Steps)
+		fmt.Printf("%s, rehearse: %.2f s; ms for each step: %v\n", p.topic, pauseIn(rehearsal), decode[workspace.Rehearsal](p.b, []byte(rehearsal.Stdout)).Steps)
 	}
-	done := u.run(0, cutover("-o", "json", "--approve", u.digest(u.run(0, cutover("--dry-run")...)))...)
+	done := u.run(0, cutover("-o", "json", "--approve", u.Digest(u.run(0, cutover("--dry-run")...)))...)
 	p.reported = append(p.reported, pauseIn(done))
-	p.savepoint = decode[struct{ Savepoint string }](p.b, []byte(done.stdout)).Savepoint
-	config, err := os.ReadFile(filepath.Join(u.dir, "connector.json"))
+	p.savepoint = decode[struct{ Savepoint string }](p.b, []byte(done.Stdout)).Savepoint
+	config, err := os.ReadFile(filepath.Join(u.Dir, "connector.json"))
 	must(p.b, err)
 	p.config = decode[map[string]string](p.b, config)
-	entries, err := journal.NewFile(filepath.Join(u.dir, "state", "journal.jsonl")).Read(p.b.Context())
+	entries, err := journal.NewFile(filepath.Join(u.Dir, "state", "journal.jsonl")).Read(p.b.Context())
 	must(p.b, err)
 	for _, e := range entries {
 		if e.Act == journal.OpStopJob || len(p.steps) > 0 && e.Phase == journal.PhaseDone {

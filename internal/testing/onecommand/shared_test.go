@@ -9,13 +9,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
 // shareTheTarget adds a transactional producer on the target, and a job with the same name that copies a second region.
 // It replaces both jobs in one directory, and returns the second one to Flink.
 func shareTheTarget(m *migration) {
-	t, topic := m.t, m.job.From
+	t, topic := m.T, m.job.From
 	north := lab.Start(t, lab.Options{BrokersOnly: true, TargetID: "bm9ydGgtY2x1c3Rlci0wMQ"}).Target
 	createTopic(t, north, topic, m.load.partitions)
 	northern := load{topic: topic, label: " north", partitions: m.load.partitions, backlog: 10, perSecond: 20, every: 200 * time.Millisecond}
@@ -29,20 +30,20 @@ func shareTheTarget(m *migration) {
 	// submit returns when Flink's metrics show that the job copies.
 	submit := func() string {
 		id := m.session.Submit(t, job)
-		await(t, "the northern job to copy", func() bool {
+		harness.Await(t, "the northern job to copy", func() bool {
 			assessed := m.run(0, "assess", "--flink", m.flink, "--job", id, "--source-bootstrap", north.Bootstrap, "--target-bootstrap", m.Target.Bootstrap)
-			return strings.Contains(assessed.stdout, "copies exactly")
+			return strings.Contains(assessed.Stdout, "copies exactly")
 		})
 		return id
 	}
 	m.addRegion("north", north, submit())
 	m.addRegion("east", m.Source, m.jobID)
 
-	digest := m.digest(m.run(0, "-f", "all", "cutover", "--dry-run"))
-	m.expect(m.run(0, "-f", "all", "cutover", "--by", "li", "--approve", digest).stdout, "east, north: The connector has caught up")
+	digest := m.Digest(m.run(0, "-f", "all", "cutover", "--dry-run"))
+	m.expect(m.run(0, "-f", "all", "cutover", "--by", "li", "--approve", digest).Stdout, "east, north: The connector has caught up")
 	m.run(0, "-f", "all", "status")
 	m.run(0, "-f", "all", "watch")
-	job.Restore = filepath.Join(m.dir, "back")
+	job.Restore = filepath.Join(m.Dir, "back")
 	m.run(0, "-f", "all/north", "rollback", "--rewrite-savepoint", job.Restore, "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted", "--by", "li")
 	submit()
 	m.run(0, "-f", "all/east", "status")
@@ -52,7 +53,7 @@ func shareTheTarget(m *migration) {
 	}
 	want := orders(t, m.Source, topic)
 	maps.Copy(want, orders(t, north, topic))
-	await(t, "the target to have each record of both regions once", func() bool {
+	harness.Await(t, "the target to have each record of both regions once", func() bool {
 		got := orders(t, m.Target, topic)
 		maps.DeleteFunc(got, func(o order, _ int) bool { return strings.Contains(o.Name, local.label) })
 		return maps.Equal(got, want)
@@ -62,11 +63,11 @@ func shareTheTarget(m *migration) {
 
 // addRegion writes the migration of one region, and edits only the attestations and the statement.
 func (m *migration) addRegion(name string, source *lab.Broker, jobID string) {
-	m.t.Helper()
-	region := &user{stage: m.stage, t: m.t, dir: filepath.Join(m.dir, "all", name)}
-	must(m.t, os.MkdirAll(region.dir, 0o700))
+	m.T.Helper()
+	region := &user{Site: m.In(m.T, filepath.Join(m.Dir, "all", name))}
+	must(m.T, os.MkdirAll(region.Dir, 0o700))
 	region.run(0, "init", "--name", name, "--flink", m.flink, "--job", jobID, "--connect", m.Worker.RESTURL,
 		"--source-bootstrap", source.Bootstrap, "--target-bootstrap", m.Target.Bootstrap)
 	region.attest()
-	region.edit("# sharedTargets:", "sharedTargets:", "flushTimeout: 30s", "flushTimeout: 5s")
+	region.Edit(migrationFile, "# sharedTargets:", "sharedTargets:", "flushTimeout: 30s", "flushTimeout: 5s")
 }

@@ -9,10 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -22,33 +18,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
-// patience limits every wait for Kafka, Flink or the program.
+// patience limits each read of a topic.
 const patience = 3 * time.Minute
 
-// stage holds the servers and the program.
-type stage struct {
-	*lab.Lab
-	program string
-}
-
-func newStage(t testing.TB) *stage {
-	t.Helper()
-	program := build(t, "../../..")
-	return &stage{lab.Start(t, lab.Options{}), program}
-}
-
-// build returns the program of a source tree.
-func build(t testing.TB, source string) string {
-	t.Helper()
-	program := filepath.Join(t.TempDir(), "flinkmm2")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", source, "-o", program, "./cmd/flinkmm2").CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
-	}
-	return program
-}
+const migrationFile = "migration.yaml"
 
 func client(t testing.TB, broker *lab.Broker, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
@@ -64,15 +41,6 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func await(t testing.TB, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); !done(); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited %s for %s", patience, what)
-		}
-	}
-}
-
 // createTopic returns when every partition has a leader.
 func createTopic(t testing.TB, broker *lab.Broker, topic string, partitions int) {
 	t.Helper()
@@ -81,7 +49,7 @@ func createTopic(t testing.TB, broker *lab.Broker, topic string, partitions int)
 	admin := kadm.NewClient(c)
 	_, err := admin.CreateTopic(t.Context(), int32(partitions), 1, nil, topic)
 	must(t, err)
-	await(t, "topic "+topic, func() bool {
+	harness.Await(t, "topic "+topic, func() bool {
 		ends, err := admin.ListEndOffsets(t.Context(), topic)
 		return err == nil && ends.Error() == nil && len(ends[topic]) == partitions
 	})
@@ -179,27 +147,17 @@ func (l load) start(t testing.TB, source *lab.Broker) (stop func()) {
 
 // A user runs the program in a directory of their own.
 type user struct {
-	*stage
-	t      testing.TB
-	dir    string
+	lab.Site
 	edited int // how many lines of the file from init were changed
 }
 
-func (s *stage) user(t testing.TB) *user { return &user{stage: s, t: t, dir: t.TempDir()} }
-
-// An output is what one run of the program printed.
-type output struct{ stdout, stderr string }
-
-func (o output) all() string { return o.stdout + o.stderr }
+func newUser(t testing.TB, s lab.Site) *user { return &user{Site: s.In(t, t.TempDir())} }
 
 // run runs the program, and fails the test unless it exits with the status.
-func (u *user) run(status int, args ...string) output {
-	u.t.Helper()
-	return u.runUntil(u.t.Context(), status, args...)
+func (u *user) run(status int, args ...string) lab.Output {
+	u.T.Helper()
+	return u.runUntil(u.T.Context(), status, args...)
 }
-
-// killed is the exit status of a process that was ended by a signal.
-const killed = -1
 
 // busyWorkers is the error of a cutover whose only finding is a rebalance of the workers' group.
 const busyWorkers = "the job keeps running, because the cutover would fail: blocked by 1 finding\n  worker/rebalancing: group "
@@ -209,33 +167,21 @@ const busyWorkers = "the job keeps running, because the cutover would fail: bloc
 // The cases of a test share one worker, which rebalances whenever one of them changes its connector. If that
 // makes a cutover refuse to stop the job, the user tries again, at most twice. A benchmark has
 // the worker to itself, so it does not try again.
-func (u *user) runUntil(ctx context.Context, status int, args ...string) output {
-	u.t.Helper()
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	_, isTest := u.t.(*testing.T)
-	for attempt := 1; ; attempt++ {
-		var stdout, stderr bytes.Buffer
-		cmd := exec.CommandContext(ctx, u.program, args...)
-		cmd.Dir, cmd.Stdout, cmd.Stderr = u.dir, &stdout, &stderr
-		began := time.Now()
-		err := cmd.Run()
-		if _, exited := errors.AsType[*exec.ExitError](err); !exited {
-			must(u.t, err)
+func (u *user) runUntil(ctx context.Context, status int, args ...string) lab.Output {
+	u.T.Helper()
+	if _, isTest := u.T.(*testing.T); isTest {
+		for range 2 {
+			out := u.RunUntil(ctx, lab.AnyStatus, args...)
+			if strings.Contains(out.Stderr, busyWorkers) {
+				continue
+			}
+			if out.Status != status {
+				u.T.Fatalf("exit status %d, want %d", out.Status, status)
+			}
+			return out
 		}
-		transcript := fmt.Sprintf("$ flinkmm2 %s (%.1f s)\n%s%s", strings.Join(args, " "), time.Since(began).Seconds(), &stdout, &stderr)
-		if isTest && attempt < 3 && strings.Contains(stderr.String(), busyWorkers) {
-			u.t.Log(transcript)
-			continue
-		}
-		if got := cmd.ProcessState.ExitCode(); got != status {
-			u.t.Fatalf("exit status %d, want %d\n%s", got, status, transcript)
-		}
-		if isTest { // a benchmark always prints its log
-			u.t.Log(transcript)
-		}
-		return output{stdout.String(), stderr.String()}
 	}
+	return u.RunUntil(ctx, status, args...)
 }
 
 // jobFlags identify a job and its clusters for assess and init.
@@ -245,7 +191,7 @@ func (u *user) jobFlags(flink, job string) []string {
 
 // initialize runs init, and edits only what the file's TODO comments ask for.
 func (u *user) initialize(flink, job string, flags ...string) {
-	u.t.Helper()
+	u.T.Helper()
 	u.run(0, u.initCommand(flink, job, flags...)...)
 	u.attest()
 	u.waive()
@@ -257,50 +203,23 @@ func (u *user) initCommand(flink, job string, flags ...string) []string {
 
 // attest fills in the three lines that every migration file leaves open.
 func (u *user) attest() {
-	u.t.Helper()
-	u.edited = u.edit(`by: ""`, "by: li", "autoRestartOff: {value: false}", "autoRestartOff: {value: true}", "# maxDuplicates:", "maxDuplicates:")
+	u.T.Helper()
+	u.edited = u.Attest(migrationFile)
 }
 
 // waive uncomments the waivers that init has prepared.
 func (u *user) waive() {
-	u.t.Helper()
-	u.edited += u.edit("# accept:", "accept:")
-	u.edit("#   - {check:", "  - {check:") // the waivers are one block with their heading
+	u.T.Helper()
+	if u.Waive(migrationFile) > 0 {
+		u.edited++ // the waivers are one block
+	}
 	if u.edited > 5 {
-		u.t.Errorf("%d lines of the migration file had to be edited, want at most 5", u.edited)
+		u.T.Errorf("%d lines of the migration file had to be edited, want at most 5", u.edited)
 	}
-}
-
-// edit replaces old with new strings in the migration file, and returns how many lines it has changed.
-func (u *user) edit(oldAndNew ...string) (edited int) {
-	u.t.Helper()
-	path := filepath.Join(u.dir, "migration.yaml")
-	text, err := os.ReadFile(path)
-	must(u.t, err)
-	replacer, lines := strings.NewReplacer(oldAndNew...), strings.Split(string(text), "\n")
-	for i, line := range lines {
-		if lines[i] = replacer.Replace(line); lines[i] != line {
-			edited++
-		}
-	}
-	must(u.t, os.WriteFile(path, []byte(strings.Join(lines, "\n")), 0o600))
-	return edited
 }
 
 func cutover(args ...string) []string {
-	return append([]string{"-f", "migration.yaml", "cutover", "--by", "li"}, args...)
-}
-
-var approvalHint = regexp.MustCompile(`cutover --approve (sha256:[0-9a-f]{64})`)
-
-// digest returns the digest that the program asks the user to approve.
-func (u *user) digest(o output) string {
-	u.t.Helper()
-	found := approvalHint.FindStringSubmatch(o.stderr)
-	if found == nil {
-		u.t.Fatalf("the program does not say what to approve:\n%s", o.stderr)
-	}
-	return found[1]
+	return append([]string{"-f", migrationFile, "cutover", "--by", "li"}, args...)
 }
 
 func decode[T any](t testing.TB, text []byte) (value T) {

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 var tracedRuns = flag.Int("onecommand.runs", 20, "how often the case trace-headers runs with -onecommand.all")
@@ -47,24 +48,24 @@ const ready, needsDecision = "Verdict: ready", "Verdict: needs a decision"
 
 // expectVerdict runs init, and fills in the three usual lines. It waives nothing.
 func (m *migration) expectVerdict(phrases ...string) {
-	m.t.Helper()
-	m.expect(m.run(0, m.initCommand(m.flink, m.job.Name)...).stdout, phrases...)
+	m.T.Helper()
+	m.expect(m.run(0, m.initCommand(m.flink, m.job.Name)...).Stdout, phrases...)
 	m.attest()
 }
 
 // expectBlocked checks that the dry run blocks, and that cutover leaves the job running.
 func (m *migration) expectBlocked(phrases ...string) {
-	m.t.Helper()
-	m.expect(m.run(3, cutover("--dry-run")...).all(), phrases...)
-	m.expect(m.run(3, cutover()...).all(), phrases...)
+	m.T.Helper()
+	m.expect(m.run(3, cutover("--dry-run")...).All(), phrases...)
+	m.expect(m.run(3, cutover()...).All(), phrases...)
 	m.awaitCopying()
 }
 
 // write adds the backlog of a load to the job's only source topic.
 func (m *migration) write(l load) {
-	m.t.Helper()
+	m.T.Helper()
 	l.topic, l.every = m.job.From, time.Millisecond
-	l.start(m.t, m.Source)()
+	l.start(m.T, m.Source)()
 }
 
 func approveWhenReady(m *migration) {
@@ -88,7 +89,7 @@ func waiveTheSecondSink(m *migration) {
 func stateTheIsolationLevel(m *migration) {
 	m.expectVerdict(needsDecision, "attest.isolation")
 	m.expectBlocked("attest/isolation")
-	m.edit("# isolation: {value: LEVEL}", "isolation: {value: read_committed}")
+	m.Edit(migrationFile, "# isolation: {value: LEVEL}", "isolation: {value: read_committed}")
 	m.approve(m.dryRun())
 	m.write(load{label: " aborted", partitions: 2, backlog: 12, transactional: true, aborted: true})
 	m.count()
@@ -97,25 +98,25 @@ func stateTheIsolationLevel(m *migration) {
 func cancelTheSecondJob(m *migration) {
 	second, topic := m.job, m.routes[0].to
 	second.Name = "forgotten-" + m.prefix
-	id := m.session.Submit(m.t, second)
-	await(m.t, "the second job to catch up", func() bool {
-		written := len(orders(m.t, m.Source, m.job.From))
-		return repeats(m.t, m.Target, topic) >= written
+	id := m.session.Submit(m.T, second)
+	harness.Await(m.T, "the second job to catch up", func() bool {
+		written := len(orders(m.T, m.Source, m.job.From))
+		return repeats(m.T, m.Target, topic) >= written
 	})
 	m.expectVerdict(needsDecision, second.Name)
 	m.expectBlocked("target/other-writers", second.Name)
 
-	m.session.Cancel(m.t, id)
-	await(m.t, "Flink's metrics to show a record that was copied only once", func() bool {
+	m.session.Cancel(m.T, id)
+	harness.Await(m.T, "Flink's metrics to show a record that was copied only once", func() bool {
 		assessed := m.run(0, "assess", "--flink", m.flink, "--job", m.job.Name,
 			"--source-bootstrap", m.Source.Bootstrap, "--target-bootstrap", m.Target.Bootstrap)
-		return strings.Contains(assessed.stdout, "Verdict: ready")
+		return strings.Contains(assessed.Stdout, "Verdict: ready")
 	})
 	digest := m.dryRun()
-	want := repeats(m.t, m.Target, topic)
+	want := repeats(m.T, m.Target, topic)
 	m.approve(digest)
 	if duplicates := m.compareAll(); duplicates != want {
-		m.t.Errorf("the target has %d duplicated or foreign records, want only the %d of the second job", duplicates, want)
+		m.T.Errorf("the target has %d duplicated or foreign records, want only the %d of the second job", duplicates, want)
 	}
 }
 
@@ -126,37 +127,37 @@ func wakeTheQuietPartition(m *migration) {
 	m.approve(m.dryRun())
 	m.write(load{label: " late", partitions: 1, backlog: late})
 	m.count()
-	if copied := ends(m.t, m.Target, m.routes[0].to)[0]; copied != late {
-		m.t.Errorf("the quiet partition has %d records on the target, want only the %d late ones", copied, late)
+	if copied := ends(m.T, m.Target, m.routes[0].to)[0]; copied != late {
+		m.T.Errorf("the quiet partition has %d records on the target, want only the %d late ones", copied, late)
 	}
 }
 
 func migrateFromTheGroup(m *migration) {
-	c := client(m.t, m.Source)
+	c := client(m.T, m.Source)
 	defer c.Close()
-	await(m.t, "the job's first commit", func() bool {
-		offsets, err := kadm.NewClient(c).FetchOffsets(m.t.Context(), m.job.Name)
+	harness.Await(m.T, "the job's first commit", func() bool {
+		offsets, err := kadm.NewClient(c).FetchOffsets(m.T.Context(), m.job.Name)
 		return err == nil && len(offsets) > 0
 	})
 	m.write(load{label: " poison", partitions: 1, backlog: 1})
-	await(m.t, "the job to fail", func() bool { return m.session.Restarting(m.t, m.jobID) })
+	harness.Await(m.T, "the job to fail", func() bool { return m.session.Restarting(m.T, m.jobID) })
 
-	advice := m.run(3, m.initCommand(m.flink, m.job.Name)...).stdout
+	advice := m.run(3, m.initCommand(m.flink, m.job.Name)...).Stdout
 	command := regexp.MustCompile(`flinkmm2 (init .*--group ` + m.job.Name + ` .*)`).FindStringSubmatch(advice)
 	if command == nil {
-		m.t.Fatalf("init prints no command for the job's group:\n%s", advice)
+		m.T.Fatalf("init prints no command for the job's group:\n%s", advice)
 	}
 	m.run(0, strings.Fields(command[1])...)
 	m.attest()
-	m.edit("# isolation: {value: LEVEL}", "isolation: {value: read_uncommitted}",
+	m.Edit(migrationFile, "# isolation: {value: LEVEL}", "isolation: {value: read_uncommitted}",
 		"# groupWindow: 70s", "groupWindow: 3s", "# checkpointing: {value: 1m}", "checkpointing: {value: 1s}")
 	m.run(0, "-f", "migration.yaml", "rehearse")
-	m.session.Cancel(m.t, m.jobID)
-	m.edit("# flinkStopped:", "flinkStopped:")
-	digest := m.digest(m.run(3, cutover()...))
-	ofRestarts := repeats(m.t, m.Target, m.routes[0].to)
+	m.session.Cancel(m.T, m.jobID)
+	m.Edit(migrationFile, "# flinkStopped:", "flinkStopped:")
+	digest := m.Digest(m.run(3, cutover()...))
+	ofRestarts := repeats(m.T, m.Target, m.routes[0].to)
 	m.approveAndExpect(digest, "The cutover is done and proven.") // the journal has no stop, so the pause is not known
 	if added, limit := m.compareAll()-ofRestarts, m.forecast().AtMost; added > limit {
-		m.t.Errorf("the cutover added %d duplicated or foreign records, want at most the plan's %d", added, limit)
+		m.T.Errorf("the cutover added %d duplicated or foreign records, want at most the plan's %d", added, limit)
 	}
 }

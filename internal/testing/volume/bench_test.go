@@ -17,8 +17,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/flinkmm2/flinkmm2/internal/testing/bench/stats"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -65,7 +65,7 @@ func benchmarkCopy(b *testing.B, guarantee offsetmap.SinkGuarantee) {
 		b.Run(load.topic, func(b *testing.B) {
 			setHeap(b, 768)
 			for range load.replicas - 1 {
-				s.lab.StartNode(b, s.lab.Target, deleteAtOnce)
+				s.site.StartNode(b, s.site.Target, deleteAtOnce)
 			}
 			w := s.source.writer(b, load.topic, load.partitions)
 			w.hot = load.hot
@@ -101,13 +101,13 @@ func (s *stage) compare(b *testing.B, load backlog, job flinklab.Copy, table *ta
 				s.turn(b, load, d, flink)
 				s.turn(b, load, d, worker)
 			}
-			ratio := stats.Median(worker.rates) / stats.Median(flink.rates)
+			ratio := harness.Median(worker.rates) / harness.Median(flink.rates)
 			b.ReportMetric(0, "ns/op")
 			b.ReportMetric(ratio, "connector/job")
 			b.Logf("records a second of the job %.0f, and of the connector %.0f", flink.rates, worker.rates)
 			fmt.Fprintf(table, "%s\t%s\t%.0f / %.0f\t%.2f\t%.1f / %.1f\t%.0f / %.0f\t%d / %d\n",
-				strings.TrimPrefix(b.Name(), "Benchmark"), config["tasks.max"], stats.Median(flink.rates), stats.Median(worker.rates), ratio,
-				stats.Median(flink.seconds), stats.Median(worker.seconds), stats.Median(flink.bytes), stats.Median(worker.bytes), flink.heap, worker.heap)
+				strings.TrimPrefix(b.Name(), "Benchmark"), config["tasks.max"], harness.Median(flink.rates), harness.Median(worker.rates), ratio,
+				harness.Median(flink.seconds), harness.Median(worker.seconds), harness.Median(flink.bytes), harness.Median(worker.bytes), flink.heap, worker.heap)
 		})
 	}
 }
@@ -228,6 +228,6 @@ func (s *stage) reportLatency(b *testing.B, topic, copier string) {
 			ages = append(ages, float64(time.Since(r.Timestamp).Milliseconds()))
 		}
 	}
-	b.ReportMetric(stats.Median(ages[ignored:]), copier+"-ms")
+	b.ReportMetric(harness.Median(ages[ignored:]), copier+"-ms")
 	b.ReportMetric(slices.Max(ages[ignored:]), copier+"-max-ms")
 }

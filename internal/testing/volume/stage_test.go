@@ -3,7 +3,6 @@
 package volume
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -18,12 +17,13 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 const (
-	// patience limits every wait for a server or the program.
+	// patience limits every wait for a server.
 	patience = 5 * time.Minute
 	smallLag = 5 * time.Second
 	far      = 40 * time.Millisecond
@@ -33,36 +33,19 @@ const (
 func TestDownload(t *testing.T) {
 	lab.Jars(t, lab.DefaultVersion)
 	flinklab.FetchCluster(t, flinklab.Flink1Tables)
-	build(t, checkout)
-	buildCommit(t, *peer)
+	harness.Program(t)
+	harness.ProgramAt(t, *peer)
 }
 
-const checkout = "../../.."
+var await = harness.Waiter{Patience: patience}.Await
 
-func build(t testing.TB, source string) string {
-	t.Helper()
-	program := filepath.Join(t.TempDir(), "flinkmm2")
-	if out, err := exec.Command("go", "build", "-C", source, "-trimpath", "-o", program, "./cmd/flinkmm2").CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
-	}
-	return program
-}
-
-func buildCommit(t testing.TB, commit string) string {
-	t.Helper()
-	source := t.TempDir()
-	must(t, exec.Command("sh", "-c", `git -C "$0" archive "$1" | tar -x -C "$2"`, checkout, commit, source).Run())
-	return build(t, source)
-}
-
-// A stage holds the servers and the program.
+// A stage is a site whose brokers are behind links with a delay.
 type stage struct {
-	lab            *lab.Lab
+	site           lab.Site
 	source, target *cluster
 	flink          *flinklab.Session
 	worker         *lab.Worker
 	connect        *connectrest.Client
-	program        string
 	// guarantee is that of the jobs and of the workers.
 	guarantee offsetmap.SinkGuarantee
 }
@@ -71,14 +54,14 @@ type stage struct {
 func newBrokers(t testing.TB, target lab.Properties) *stage {
 	t.Helper()
 	runtime.GOMAXPROCS(runtime.NumCPU() + 4) // the links never wait for another goroutine
-	s := &stage{program: build(t, checkout)}
+	s := &stage{}
 	toSource, toTarget := newLink(t, "TOSOURCE", 1), newLink(t, "TOTARGET", 2)
 	setHeap(t, 768)
-	s.lab = lab.Start(t, lab.Options{
+	s.site = lab.StartSite(t, lab.Options{
 		BrokersOnly: true, Listeners: []lab.Listener{toSource.Listener, toTarget.Listener}, Source: deleteAtOnce, Target: target,
 	})
-	s.source = newCluster(t, s.lab.Source, toSource)
-	s.target = newCluster(t, s.lab.Target, toTarget)
+	s.source = newCluster(t, s.site.Source, toSource)
+	s.target = newCluster(t, s.site.Target, toTarget)
 	return s
 }
 
@@ -110,7 +93,7 @@ func (s *stage) startWorker(t testing.TB) *lab.Worker {
 	if s.isExactlyOnce() {
 		properties["exactly.once.source.support"] = "enabled"
 	}
-	return s.lab.StartWorker(t, lab.WorkerOptions{Bootstrap: s.target.address, Properties: properties})
+	return s.site.StartWorker(t, lab.WorkerOptions{Bootstrap: s.target.address, Properties: properties})
 }
 
 var deleteAtOnce = lab.Properties{"log.segment.delete.delay.ms": "200", "log.initial.task.delay.ms": "1000"}
@@ -160,19 +143,7 @@ func (s *stage) tunedJob(topic string) flinklab.Copy {
 // run runs the program on a directory, and fails the test unless it exits with the status.
 func (s *stage) run(t testing.TB, status int, dir string, args ...string) string {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, s.program, append([]string{"-f", dir}, args...)...)
-	began := time.Now()
-	out, err := cmd.CombinedOutput()
-	transcript := fmt.Sprintf("$ flinkmm2 %s (%.0f s)\n%s", strings.Join(args, " "), time.Since(began).Seconds(), out)
-	if cmd.ProcessState.ExitCode() != status {
-		t.Fatalf("got %v, want exit status %d\n%s", err, status, transcript)
-	}
-	if _, isTest := t.(*testing.T); isTest {
-		t.Log(transcript)
-	}
-	return string(out)
+	return s.site.In(t, s.site.Dir).Run(status, append([]string{"-f", dir}, args...)...).All()
 }
 
 // initialize runs init for a job, and fills in the attestations.
@@ -181,10 +152,7 @@ func (s *stage) initialize(t testing.TB, dir, job string) string {
 	path := filepath.Join(dir, "migration.yaml")
 	out := s.run(t, 0, path, "init", "--flink", s.flink.URL, "--job", job,
 		"--source-bootstrap", s.source.address, "--target-bootstrap", s.target.address, "--connect", s.worker.RESTURL)
-	text, err := os.ReadFile(path)
-	must(t, err)
-	attest := strings.NewReplacer(`by: ""`, "by: li", "{value: false}", "{value: true}", "# maxDuplicates:", "maxDuplicates:")
-	must(t, os.WriteFile(path, []byte(attest.Replace(string(text))), 0o600))
+	s.site.In(t, dir).Attest("migration.yaml")
 	return out
 }
 
@@ -244,14 +212,5 @@ func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
-	}
-}
-
-func await(t testing.TB, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); !done(); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited %s for %s", patience, what)
-		}
 	}
 }

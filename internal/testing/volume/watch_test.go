@@ -25,6 +25,8 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
+	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
 var (
@@ -179,9 +181,9 @@ func (f *fleet) adopt(b *testing.B, program, stateTopic string) string {
 			"source: {bootstrap: [%q]}\ntarget: {bootstrap: [%q]}\nconnect: {urls: [%q]}\nconnector: {name: %s, file: connector.json}\nstate: {topic: %s}\n",
 			f.source.address, f.target.address, f.worker.URL, topic, stateTopic), 0o600))
 	}
-	runner := stage{program: program}
-	digest := find(b, `--approve (sha256:\w+)`, runner.run(b, 0, dir, "update", "--dry-run"))
-	runner.run(b, 0, dir, "update", "--approve", digest)
+	user := lab.Site{T: b, Program: program}
+	draft := user.Run(0, "-f", dir, "update", "--dry-run")
+	user.Run(0, "-f", dir, "update", "--approve", user.Digest(draft))
 	return dir
 }
 
@@ -269,19 +271,20 @@ func (f *fleet) consumer(b *testing.B) func() float64 {
 }
 
 func (f *fleet) measureBytes(b *testing.B) {
-	programs := [][2]string{{"current", f.program}}
+	programs := [][2]string{{"current", f.site.Program}}
 	if *peer != "" {
-		programs = append(programs, [2]string{*peer, buildCommit(b, *peer)})
+		programs = append(programs, [2]string{*peer, harness.ProgramAt(b, *peer)})
 	}
 	fmt.Printf("\n| Program | Records/s | From the source | From the target | A consumer | Written | Proven |\n|---|---:|---:|---:|---:|---:|---:|\n")
 	for _, p := range programs {
 		name, program := p[0], p[1]
 		f.setRoundTrips(0, 0)
 		dir := f.adopt(b, program, "state-"+name)
+		user := lab.Site{T: b, Program: program}
 		for range 11 { // it fills the window of each partition
 			f.write(b, 100_000, false)
 		}
-		(&stage{program: program}).run(b, 0, dir, "watch")
+		user.Run(0, "-f", dir, "watch")
 		f.setRoundTrips(far, 0)
 		for _, rate := range []int{0, 100, 25_000} {
 			consume, stop := f.consumer(b), f.load(b, rate, rate > 100)
@@ -295,7 +298,7 @@ func (f *fleet) measureBytes(b *testing.B) {
 			w.stop()
 			n, records := float64(*rounds), stop()*every.Seconds()
 			fmt.Printf("| %s | %d | %.2f MB | %.2f MB | %.2f MB | %.1f KB | %d of %d |\n", name, rate, source/n, target/n, consume()*records, float64(written)/n/1000, proven, len(f.topics))
-			(&stage{program: program}).run(b, 0, dir, "watch")
+			user.Run(0, "-f", dir, "watch")
 		}
 	}
 }
@@ -303,10 +306,10 @@ func (f *fleet) measureBytes(b *testing.B) {
 func (f *fleet) measureScale(b *testing.B) {
 	f.setRoundTrips(0, 0)
 	f.grow(b)
-	dir := f.adopt(b, f.program, "state-scale")
+	dir := f.adopt(b, f.site.Program, "state-scale")
 	f.setRoundTrips(far, 0)
 	stop := f.load(b, 100_000, true)
-	w := watch(b, f.program, dir)
+	w := watch(b, f.site.Program, dir)
 	w.skip(1)
 	began, used := time.Now(), processorTime(b, w.pid)
 	w.skip(*rounds)
@@ -332,7 +335,7 @@ func (f *fleet) measureScale(b *testing.B) {
 	w.stop()
 
 	const limit = 20
-	w = watch(b, f.program, dir, "--bytes-per-second", strconv.Itoa(limit*mega))
+	w = watch(b, f.site.Program, dir, "--bytes-per-second", strconv.Itoa(limit*mega))
 	w.skip(1)
 	f.received()
 	w.skip(1)

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/testing/bench/stats"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // bench holds what a measurement needs.
@@ -120,7 +120,7 @@ func (b *bench) measure(ctx context.Context, n, rounds int, progress io.Writer) 
 		fmt.Fprintf(progress, "%d partitions: round %d of %d\n", n, round+1, rounds)
 	}
 	for i, s := range []*side{&r.curl, &r.client} {
-		*s = side{stats.Median(whole[i]), stats.Median(within[i]), stats.Median(cpu[i]), stats.Median(list[i]), stats.Median(judged[i])}
+		*s = side{harness.Median(whole[i]), harness.Median(within[i]), harness.Median(cpu[i]), harness.Median(list[i]), harness.Median(judged[i])}
 	}
 	return r, nil
 }

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/testing/bench/stats"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
@@ -74,7 +74,7 @@ func BenchmarkRealWorker(b *testing.B) {
 			}
 			reads = append(reads, time.Since(begun).Seconds())
 		}
-		rows = append(rows, fmt.Sprintf("| %d | %d | %.1f s | %.2f s | %.2f s | %.1f s |", size, (*partitions+size-1)/size, stats.Median(writes), slices.Max(slowest), stats.Median(writes)/float64((*partitions+size-1)/size), stats.Median(reads)))
+		rows = append(rows, fmt.Sprintf("| %d | %d | %.1f s | %.2f s | %.2f s | %.1f s |", size, (*partitions+size-1)/size, harness.Median(writes), slices.Max(slowest), harness.Median(writes)/float64((*partitions+size-1)/size), harness.Median(reads)))
 	}
 	// A log of a benchmark is cut after ten lines.
 	fmt.Printf("\nKafka %s, %d partitions%s; medians of %d runs.\n\n| part | parts | written in | slowest part | a part | read back in |\n| --- | --- | --- | --- | --- | --- |\n%s\n",

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
-	"github.com/flinkmm2/flinkmm2/internal/testing/bench/stats"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // children lists the functions that run as child processes. Each gets a fresh heap, and the parent
@@ -66,7 +66,7 @@ func hot(args []string, out io.Writer) error {
 		}
 		all = append(all, seconds)
 	}
-	return json.NewEncoder(out).Encode(hotLoop{stats.Median(all)})
+	return json.NewEncoder(out).Encode(hotLoop{harness.Median(all)})
 }
 
 // memory is the memory that one read uses in a fresh process.

@@ -16,7 +16,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/testing/bench/stats"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // result is what was measured of one shape.
@@ -94,8 +94,8 @@ func (b *bench) measure(ctx context.Context, s shape, rounds int) (r result, err
 			*all = append(*all, loop.Seconds)
 		}
 	}
-	r.flink = side{stats.Median(hot[0]), stats.Median(hot[0]), stats.Median(whole[0]), stats.Median(cpu[0]), stats.Median(rss[0])}
-	r.ours = side{stats.Median(hot[1]), stats.Median(unhashed), stats.Median(whole[1]), stats.Median(cpu[1]), stats.Median(rss[1])}
+	r.flink = side{harness.Median(hot[0]), harness.Median(hot[0]), harness.Median(whole[0]), harness.Median(cpu[0]), harness.Median(rss[0])}
+	r.ours = side{harness.Median(hot[1]), harness.Median(unhashed), harness.Median(whole[1]), harness.Median(cpu[1]), harness.Median(rss[1])}
 	out := dir + ".memory.json"
 	used, err := b.process(ctx, out, b.self, "memory", dir)
 	if err != nil {

@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 const (
@@ -106,7 +108,7 @@ func (k kind) checkRefusal(t testing.TB, stderr string, state *os.ProcessState) 
 }
 
 func TestOversizedInputIsRefusedWithinAMemoryCap(t *testing.T) {
-	program := build(t)
+	program := harness.Program(t)
 	for _, k := range kinds {
 		t.Run(k.name, func(t *testing.T) {
 			stderr, state := k.run(t, program, k.directory(t, 0), gigabyte)
@@ -116,7 +118,7 @@ func TestOversizedInputIsRefusedWithinAMemoryCap(t *testing.T) {
 }
 
 func TestAFileBelowItsLimitIsRefusedIfItExceedsTheMemoryCap(t *testing.T) {
-	program := build(t)
+	program := harness.Program(t)
 	for _, k := range kinds {
 		if k.name != "plan" && k.name != "proof" {
 			continue
@@ -130,7 +132,7 @@ func TestAFileBelowItsLimitIsRefusedIfItExceedsTheMemoryCap(t *testing.T) {
 }
 
 func BenchmarkInput(b *testing.B) {
-	program := build(b)
+	program := harness.Program(b)
 	for _, k := range kinds {
 		for _, partitions := range []int{usual, 10 * usual, 0} {
 			size := fmt.Sprintf("partitions=%d", partitions)
@@ -177,15 +179,6 @@ func (k kind) measure(b *testing.B, program, dir string, memory int, refused boo
 	if info, err := os.Stat(filepath.Join(dir, k.file)); err == nil && !refused {
 		b.ReportMetric(float64(info.Size())/1e6, "input-MB")
 	}
-}
-
-func build(t testing.TB) string {
-	t.Helper()
-	program := filepath.Join(t.TempDir(), "flinkmm2")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "../../../../cmd/flinkmm2").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	return program
 }
 
 func check(t testing.TB, err error) {

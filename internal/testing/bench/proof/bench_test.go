@@ -22,7 +22,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/compare"
-	"github.com/flinkmm2/flinkmm2/internal/testing/bench/stats"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 	"github.com/flinkmm2/flinkmm2/internal/testing/oldmirror"
 )
@@ -49,11 +49,12 @@ func BenchmarkCompare(b *testing.B) {
 	defer stop()
 	s := &stage{dir: b.TempDir(), link: newLink(b)}
 	chosen, err := choose(s.dir)
-	if err == nil && !*keep {
-		err = s.build(ctx)
-	}
 	if err != nil {
 		b.Fatal(err)
+	}
+	if !*keep {
+		s.program = harness.Program(b)
+		s.readers = harness.Build(b, harness.Root(b), "internal/testing/bench/proof")
 	}
 	table := "| Case | Reader | Time | Range | CPU time | Peak memory | Fetched | Requests | Fetches |\n|---|---|---:|---:|---:|---:|---:|---:|---:|\n"
 	var verdicts []string
@@ -124,6 +125,8 @@ func choose(dir string) ([]topic, error) {
 
 // A stage is the two brokers, and a directory with the programs.
 type stage struct {
+	program        string
+	readers        string // the program of this package
 	dir            string
 	link           *link
 	local, distant [2]string // the addresses of the source and the target, directly and through the link
@@ -164,17 +167,6 @@ func (s *stage) addresses(t topic) [2]string {
 		return s.distant
 	}
 	return s.local
-}
-
-func (s *stage) program(name string) string { return filepath.Join(s.dir, name) }
-
-func (s *stage) build(ctx context.Context) error {
-	for name, dir := range map[string]string{"proof": ".", "flinkmm2": "../../../../cmd/flinkmm2"} {
-		if out, err := exec.CommandContext(ctx, "go", "build", "-C", dir, "-o", s.program(name), ".").CombinedOutput(); err != nil {
-			return fmt.Errorf("building %s: %w\n%s", name, err, out)
-		}
-	}
-	return nil
 }
 
 const (
@@ -266,13 +258,13 @@ func (s *stage) read(ctx context.Context, name string, t topic, at [2]string) (u
 	switch name {
 	case floorName, consumerName:
 		mode := map[string]string{floorName: "floor", consumerName: "consumer"}[name]
-		u, err = s.runJSON(ctx, &counts, s.program("proof"), mode, t.name, fmt.Sprintf("%s=%d", at[0], want[0]), fmt.Sprintf("%s=%d", at[1], want[1]))
+		u, err = s.runJSON(ctx, &counts, s.readers, mode, t.name, fmt.Sprintf("%s=%d", at[0], want[0]), fmt.Sprintf("%s=%d", at[1], want[1]))
 	case kcatName:
 		u, counts, err = s.kcat(ctx, at, func(side int) []string {
 			return []string{"-C", "-t", t.name, "-c", strconv.FormatInt(want[side], 10)}
 		})
 	case compareName, unorderedName:
-		argv := append([]string{s.program("flinkmm2"), "--output", "json"}, s.compareArgs(t, at)...)
+		argv := append([]string{s.program, "--output", "json"}, s.compareArgs(t, at)...)
 		if name == unorderedName {
 			argv = append(argv, "--ignore", "partition")
 		}
@@ -290,13 +282,13 @@ func (s *stage) read(ctx context.Context, name string, t topic, at [2]string) (u
 func (s *stage) readMirror(ctx context.Context, name string, t topic, at [2]string) (u usage, err error) {
 	switch name {
 	case floorName:
-		u, _, err = s.run(ctx, s.program("proof"), "floor-all", oldmirror.Pattern, at[0], at[1])
+		u, _, err = s.run(ctx, s.readers, "floor-all", oldmirror.Pattern, at[0], at[1])
 	case kcatName: // reads several topics only as a member of a group
 		u, _, err = s.kcat(ctx, at, func(int) []string {
 			return []string{"-X", "enable.auto.commit=false", "-X", "auto.offset.reset=earliest", "-G", "kcat", oldmirror.Pattern}
 		})
 	case compareName:
-		u, _, err = s.run(ctx, append([]string{s.program("flinkmm2")}, s.compareArgs(t, at)...)...)
+		u, _, err = s.run(ctx, append([]string{s.program}, s.compareArgs(t, at)...)...)
 	}
 	return u, err
 }
@@ -338,7 +330,7 @@ func (s *stage) run(ctx context.Context, argv ...string) (u usage, out []byte, e
 	}
 	file := filepath.Join(dir, "usage.json")
 	var stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, s.program("proof"), append([]string{"measure", file}, argv...)...)
+	cmd := exec.CommandContext(ctx, s.readers, append([]string{"measure", file}, argv...)...)
 	cmd.Dir, cmd.Env, cmd.Stderr = dir, []string{"PATH=" + os.Getenv("PATH")}, &stderr
 	if out, err = cmd.Output(); err != nil {
 		return u, nil, fmt.Errorf("%w\n%.2000s\n%.2000s", err, &stderr, out)
@@ -359,14 +351,14 @@ func rows(t topic, results map[string]series) string {
 	for _, name := range t.readers() {
 		r, sent := results[name], "| |"
 		if t.distant {
-			sent = fmt.Sprintf("%.0f | %.0f |", stats.Median(r.requests), stats.Median(r.fetches))
+			sent = fmt.Sprintf("%.0f | %.0f |", harness.Median(r.requests), harness.Median(r.fetches))
 		}
 		fetched := ""
-		if n := stats.Median(r.fetched); n > 0 {
+		if n := harness.Median(r.fetched); n > 0 {
 			fetched = fmt.Sprintf("%.1f MB ", n/1e6)
 		}
 		fmt.Fprintf(&b, "| %s | %s | %.2f s | %.2f to %.2f | %.2f s | %.0f MiB | %s| %s\n",
-			t.name, name, stats.Median(r.wall), slices.Min(r.wall), slices.Max(r.wall), stats.Median(r.cpu), stats.Median(r.peak), fetched, sent)
+			t.name, name, harness.Median(r.wall), slices.Min(r.wall), slices.Max(r.wall), harness.Median(r.cpu), harness.Median(r.peak), fetched, sent)
 	}
 	return b.String()
 }
@@ -375,12 +367,12 @@ func rows(t topic, results map[string]series) string {
 // comparison has a target for its speed.
 func verdict(t topic, results map[string]series) (lines []string) {
 	met := map[bool]string{true: "met", false: "MISSED"}
-	seconds := func(name string) float64 { return stats.Median(results[name].wall) }
+	seconds := func(name string) float64 { return harness.Median(results[name].wall) }
 	for _, name := range t.comparisons() {
 		peak := slices.Max(results[name].peak)
 		line := fmt.Sprintf("- %s, %s: at most %.0f MiB (target %d: %s)", t.name, name, peak, mostMiB, met[peak <= mostMiB])
-		kcatBytes := stats.Median(results[kcatName].fetched)
-		share := stats.Median(results[name].fetched) / kcatBytes
+		kcatBytes := harness.Median(results[kcatName].fetched)
+		share := harness.Median(results[name].fetched) / kcatBytes
 		line += fmt.Sprintf(", %.2f times kcat's %.1f MB (target %.1f: %s)", share, kcatBytes/1e6, mostBytes, met[share <= mostBytes])
 		switch {
 		case t.leastSpeed > 0:

@@ -22,7 +22,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/base/parallel"
-	"github.com/flinkmm2/flinkmm2/internal/testing/bench/stats"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 )
 
@@ -43,9 +43,8 @@ type fleet struct {
 }
 
 func BenchmarkService(b *testing.B) {
-	source := b.TempDir()
-	output(b, exec.CommandContext(b.Context(), "sh", "-c", `git -C ../../../.. archive "$0" | tar -x -C "$1"`, *peer, source))
-	released, current := program{*peer, build(b, source)}, program{"current", build(b, "../../../..")}
+	released := program{*peer, harness.ProgramAt(b, *peer)}
+	current := program{"current", harness.Program(b)}
 
 	for _, size := range []int{10, *most} {
 		b.Run(strconv.Itoa(size), func(b *testing.B) {
@@ -106,7 +105,7 @@ func (f *fleet) measureStatus(programs ...program) {
 		}
 	}
 	for i, s := range all {
-		fmt.Printf("| %s | %.2f s | %.2f s | %.0f MiB |\n", programs[i].name, stats.Median(s.seconds[1:]), stats.Median(s.cpu[1:]), stats.Median(s.kib[1:])/1024)
+		fmt.Printf("| %s | %.2f s | %.2f s | %.0f MiB |\n", programs[i].name, harness.Median(s.seconds[1:]), harness.Median(s.cpu[1:]), harness.Median(s.kib[1:])/1024)
 	}
 }
 
@@ -166,12 +165,6 @@ func (f *fleet) scrape(url string) string {
 	metrics, err := io.ReadAll(answer.Body)
 	check(f.b, err)
 	return string(metrics)
-}
-
-func build(b *testing.B, source string) string {
-	path := filepath.Join(b.TempDir(), "flinkmm2")
-	output(b, exec.CommandContext(b.Context(), "go", "build", "-C", source, "-o", path, "./cmd/flinkmm2"))
-	return path
 }
 
 func output(b *testing.B, cmd *exec.Cmd) string {

@@ -14,7 +14,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -23,6 +22,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
@@ -127,12 +127,7 @@ func BuildRunbook(t testing.TB) string {
 		t.Fatal(err)
 	}
 	const tag = "flinkmm2/runbook:test"
-	dir := t.TempDir()
-	cmd := exec.CommandContext(t.Context(), "go", "build", "-C", filepath.Join(docker, "..", "..", "examples", "runbook"), "-trimpath", "-ldflags", "-s -w", "-o", filepath.Join(dir, "runbook"), ".")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %v\n%s", cmd, err, out)
-	}
+	dir := filepath.Dir(harness.Build(t, harness.Root(t), "examples/runbook", "CGO_ENABLED=0"))
 	text, err := os.ReadFile(filepath.Join(docker, "Dockerfile"))
 	if err != nil {
 		t.Fatal(err)

@@ -71,7 +71,7 @@ func (tr *trial) clockJumps(ctx context.Context, step string, at request, second
 // BuildJumping compiles examples/runbook with a wall clock that jumps. The environment variable FAULTS_CLOCK
 // holds the path of a file and a number of seconds. The clock jumps by those seconds as soon as the file
 // exists.
-func BuildJumping(ctx context.Context, dir string) (string, error) {
+func BuildJumping(ctx context.Context, tree, dir string) (string, error) {
 	root, err := exec.CommandContext(ctx, "go", "env", "GOROOT").Output()
 	if err != nil {
 		return "", err
@@ -107,9 +107,14 @@ func BuildJumping(ctx context.Context, dir string) (string, error) {
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		return "", err
 	}
-	cmd := exec.CommandContext(ctx, filepath.Join(link, "bin", "go"), "build", "-trimpath", "-overlay", file) // without -trimpath, each link would miss the build cache
+	program := filepath.Join(dir, "runbook-jumping")
+	// Without -trimpath, each link would miss the build cache.
+	cmd := exec.CommandContext(ctx, filepath.Join(link, "bin", "go"), "build", "-C", tree, "-trimpath", "-ldflags=-s -w", "-overlay", file, "-o", program, "./examples/runbook")
 	cmd.Env = append(os.Environ(), "GOROOT="+link, "GOTOOLCHAIN=local")
-	return build(cmd, filepath.Join(dir, "runbook-jumping"))
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("build examples/runbook: %w\n%s", err, out)
+	}
+	return program, nil
 }
 
 // jump becomes a file of package time.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/base/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -52,19 +53,14 @@ func (c *copying) stopLoad() error {
 	return c.err
 }
 
-// until polls for up to a minute.
+// until waits for a condition. An error does not end the wait, because the servers may be recovering.
 func until(ctx context.Context, what string, ask func() (bool, error)) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	for {
-		ok, err := ask()
-		if ok {
-			return nil
+	return harness.Waiter{Patience: time.Minute}.Poll(ctx, func() error {
+		if ok, err := ask(); !ok {
+			return errors.Join(errors.New(what), err)
 		}
-		if ctxtime.Sleep(ctx, 100*time.Millisecond) != nil {
-			return fmt.Errorf("%s: %w", what, errors.Join(err, ctx.Err()))
-		}
-	}
+		return nil
+	})
 }
 
 // copied waits until n records of every partition under load have been copied.

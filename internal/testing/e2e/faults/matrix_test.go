@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/internal/testing/e2e/faults"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
@@ -105,18 +106,17 @@ func run(t *testing.T, cases []faults.Case, setups ...*faults.Setup) {
 // buildPrograms builds the programs that the cases need.
 func buildPrograms(t *testing.T, cases []faults.Case, setups ...*faults.Setup) {
 	t.Helper()
-	program, err := faults.Build(t.Context(), t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
+	root := harness.Root(t)
+	program := harness.Build(t, root, "examples/runbook")
 	var jumping string
 	if slices.ContainsFunc(cases, needsJumpingClock) {
-		if jumping, err = faults.BuildJumping(t.Context(), t.TempDir()); err != nil {
+		var err error
+		if jumping, err = faults.BuildJumping(t.Context(), root, t.TempDir()); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for _, s := range setups {
 		s.Program, s.JumpingProgram = program, jumping
-		s.Savepoint, s.Seed = filepath.Join("..", "..", "..", "..", "flinkstate", "testdata", "savepoints", "flink-1.20-stop-p2", "savepoint"), *seed
+		s.Savepoint, s.Seed = filepath.Join(root, "flinkstate", "testdata", "savepoints", "flink-1.20-stop-p2", "savepoint"), *seed
 	}
 }

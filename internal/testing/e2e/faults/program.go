@@ -7,28 +7,10 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync"
 	"time"
 )
-
-// root is the path from this package to the root of the repository.
-const root = "../../../.."
-
-// Build compiles examples/runbook into a directory, and returns the program's path.
-func Build(ctx context.Context, dir string) (string, error) {
-	return build(exec.CommandContext(ctx, "go", "build"), filepath.Join(dir, "runbook"))
-}
-
-// build adds the output and the package to a go build command, and runs it.
-func build(cmd *exec.Cmd, program string) (string, error) {
-	cmd.Dir, cmd.Args = root, append(cmd.Args, "-o", program, "./examples/runbook")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("building examples/runbook: %w\n%s", err, bytes.TrimSpace(out))
-	}
-	return program, nil
-}
 
 // Exit says how a run of the program ended.
 type Exit struct {

@@ -27,20 +27,14 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/kubelab"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 )
 
 // This file stands in for the kubelet: it runs the rendered pods as processes, on in-memory servers and a real API server.
 
-var programDir string
-
 func TestMain(m *testing.M) {
-	var err error
-	if programDir, err = os.MkdirTemp("", "runbook"); err != nil {
-		panic(err)
-	}
-	defer os.RemoveAll(programDir)
 	m.Run()
 	if startedServer != nil {
 		_ = startedServer.Close() // the tests have ended
@@ -55,21 +49,13 @@ var apiServer = sync.OnceValues(func() (_ *kubelab.Server, err error) {
 	return startedServer, err
 })
 
-// program builds the program of the Jobs' image.
-var program = sync.OnceValues(func() (string, error) {
-	path := filepath.Join(programDir, "runbook")
-	if out, err := exec.Command("go", "build", "-C", root+"examples/runbook", "-o", path, ".").CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%w\n%s", err, out)
-	}
-	return path, nil
-})
-
 // A tree is a part of the values.
 type tree = map[string]any
 
 // A release is a values file, its namespace, its volume and its pods.
 type release struct {
 	*settest.Env
+	program   string
 	t         *testing.T
 	api       *kubelab.Server
 	namespace string
@@ -92,7 +78,8 @@ func newRelease(t *testing.T) *release {
 	t.Parallel()
 	api, err := apiServer()
 	must(t, err)
-	r := &release{Env: settest.Start(t), t: t, api: api, namespace: api.Namespace(t), volume: t.TempDir(), jobs: map[string]*pod{}}
+	program := harness.Build(t, harness.Root(t), "examples/runbook")
+	r := &release{Env: settest.Start(t), program: program, t: t, api: api, namespace: api.Namespace(t), volume: t.TempDir(), jobs: map[string]*pod{}}
 	must(t, yaml.Unmarshal([]byte(read(t, chart+"/values-example.yaml")), &r.values))
 	delete(r.values, "migrations")
 	r.set("", "{workers: {enabled: false}, connect: {urls: [%q], flushTimeout: 200ms}, window: 100ms, followEvery: 1s}", r.Worker.URL)
@@ -214,11 +201,12 @@ func (r *release) awaitStatus(key string, patterns ...string) (text string) {
 
 func (r *release) await(done func() bool, what func() string) {
 	r.t.Helper()
-	for end := time.Now().Add(2 * time.Minute); !done(); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(end) {
-			r.t.Fatalf("waited in vain for %s", what())
+	harness.Eventually(r.t, func() error {
+		if !done() {
+			return errors.New("still waiting for " + what())
 		}
-	}
+		return nil
+	})
 }
 
 // apply is sync, and waits for the new Jobs. They must be the named ones, with results of those statuses. It returns their logs.
@@ -289,10 +277,8 @@ func (r *release) start(job string, template core.PodTemplateSpec) *pod {
 	for name, text := range filesOf(r.t, r.objects, template) {
 		must(r.t, os.WriteFile(filepath.Join(work, name), []byte(move(text)), 0o600))
 	}
-	path, err := program()
-	must(r.t, err)
 	ctx, cancel := context.WithTimeout(r.t.Context(), 5*time.Minute)
-	p := &pod{t: r.t, cmd: exec.CommandContext(ctx, path), logFile: filepath.Join(work, "log"), done: make(chan struct{})}
+	p := &pod{t: r.t, cmd: exec.CommandContext(ctx, r.program), logFile: filepath.Join(work, "log"), done: make(chan struct{})}
 	c := template.Spec.Containers[0]
 	for _, arg := range c.Args {
 		p.cmd.Args = append(p.cmd.Args, move(arg))

@@ -1,5 +1,4 @@
-// Package testmain sets up a test binary whose tests run in-memory servers.
-package testmain
+package harness
 
 import (
 	"flag"

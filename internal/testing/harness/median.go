@@ -1,5 +1,4 @@
-// Package stats summarizes the measurements of the benchmark programs.
-package stats
+package harness
 
 import "slices"
 

@@ -1,6 +1,4 @@
-// Package unclean gives the brokers in memory an unclean leader election. kfake cannot truncate a log,
-// so this package changes its unexported fields, and panics if another version of kfake has other ones.
-package unclean
+package fakekafka
 
 import (
 	"context"
@@ -10,9 +8,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Elect gives a partition a new leader epoch, in which the log lacks the batches that end after an offset. The first
+// ElectUncleanly gives a partition a new leader epoch, in which the log lacks the batches that end after an offset. The first
 // batch always stays. It returns the new end offset. The client must connect to the cluster, and no transaction may be open.
-func Elect(ctx context.Context, c *kfake.Cluster, client kmsg.Requestor, topic string, partition int32, offset int64) (end int64, _ error) {
+//
+// kfake cannot truncate a log, so this changes its unexported fields, and panics if another version of kfake has other ones.
+func ElectUncleanly(ctx context.Context, c *kfake.Cluster, client kmsg.Requestor, topic string, partition int32, offset int64) (end int64, _ error) {
 	ends := make(chan int64, 1)
 	// The cluster changes nothing while a control function runs.
 	c.ControlKey(int16(kmsg.DescribeLogDirs), func(req kmsg.Request) (kmsg.Response, error, bool) {
