@@ -27,7 +27,9 @@ import (
 // namesOnlyConnector reports whether the setup names a connector, and nothing that it should copy or replace.
 func (s Setup) namesOnlyConnector() bool {
 	origin := s.Flink + s.FlinkResource + s.Job + s.Savepoint + s.Group + s.Start + s.TopicPattern
-	return s.Connector+s.ConnectorResource != "" && origin == "" && len(s.Topics)+len(s.Rename) == 0
+	namesConnector := s.Connector != "" || s.ConnectorResource != ""
+	namesTopics := len(s.Topics) > 0 || len(s.Rename) > 0
+	return namesConnector && !namesTopics && origin == ""
 }
 
 // checkAdoption validates the setup of an adoption.

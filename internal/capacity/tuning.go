@@ -166,7 +166,7 @@ func (l *Load) tasksForRate(least int, codec string) int {
 }
 
 // batches returns batch.size and buffer.memory for the partitions of a task. Even a batch with one record takes a whole batch.size
-// of the buffer. A record waits for none if each partition can have two: one in flight, and one that is being filled.
+// of the buffer. No record waits for memory if each partition has room for two batches: one in flight, and one that is being filled.
 func (l *Load) batches(partitions int, codec string) (batch, buffer int) {
 	open := 2 * partitions
 	largest := largestBatch

@@ -18,8 +18,11 @@ import (
 // isAnother reports whether the topic that was read has been deleted since. Brokers before 2.8
 // have no topic ids. A new topic then shows by a first record that is newer than all that were read.
 func (s *Store) isAnother(ctx context.Context, now kafkaread.Topic) (bool, error) {
-	if now.ID != s.id || now.ID != (offsetmap.TopicID{}) || s.newest.IsZero() {
-		return now.ID != s.id, nil
+	if now.ID != s.id {
+		return true, nil
+	}
+	if hasID := now.ID != (offsetmap.TopicID{}); hasID || s.newest.IsZero() {
+		return false, nil
 	}
 	if now.Missing() {
 		return true, nil

@@ -213,7 +213,7 @@ func (s *Store) SaveProgress(ctx context.Context, key string, p Progress) error 
 // Their values stay, so that a watcher that has not been upgraded yet can continue.
 func releasedKey(key string) string { return partitionPrefix + strings.TrimPrefix(key, ledgerPrefix) }
 
-// split returns the parts of a progress. Each follows those that it makes a statement about.
+// split returns the parts of a progress. A part that describes other parts comes after them.
 func split(key string, p Progress) (parts []keyValue, failed error) {
 	add := func(part keyValue, err error) {
 		parts, failed = append(parts, part), errors.Join(failed, err)
