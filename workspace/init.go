@@ -500,6 +500,8 @@ func (n *initializer) checkRunningJob(p *config.Problems) {
 	} else {
 		m.Flink.CheckResource(p)
 	}
+	n.Flink = m.Flink.FlinkURL(n.Flink)
+	m.Flink.REST = n.Flink
 	if strings.Contains(n.Flink, "://") {
 		for _, url := range yarn.Each(n.Flink) {
 			if _, err := m.Flink.FlinkClient(url); !p.Check("Setup.Flink", err) {

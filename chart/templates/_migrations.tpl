@@ -28,6 +28,15 @@
 {{- if or (not (first .).apply) $own.flink $own.positions ($own.generate).savepoint }}true{{ end }}
 {{- end }}
 
+{{/* Rewrites the values of the top level or of an entry in their usual form, so that they can be merged. */}}
+{{- define "flinkmm2.normalize" -}}
+{{- range $key, $value := omit (.attest | default dict) "by" }}
+  {{- if not (has (kindOf $value) (list "map" "invalid")) }}{{ $_ := set $.attest $key (dict "value" $value) }}{{ end }}
+{{- end }}
+{{- if kindIs "slice" (.flink).rest }}{{ $_ := set .flink "rest" (join "," .flink.rest) }}{{ end }}
+{{- if .within }}{{ $_ := set . "within" (nospace .within) }}{{ end }}
+{{- end }}
+
 {{/*
 The values of each migration by its name, with what it inherits, as JSON. That of the top level has the name "migration".
 Each also has "suffix" for the names of its objects, "prefix" for those of its files, "flinkJob", which siblings share,
@@ -35,6 +44,7 @@ Each also has "suffix" for the names of its objects, "prefix" for those of its f
 */}}
 {{- define "flinkmm2.migrations" -}}
 {{- $v := .Values }}
+{{- include "flinkmm2.normalize" $v }}
 {{- include "flinkmm2.refuseSecrets" (list "" $v) }}
 {{- $all := dict }}
 {{- if include "flinkmm2.hasTopLevelJob" . }}
@@ -54,6 +64,7 @@ Each also has "suffix" for the names of its objects, "prefix" for those of its f
 {{- $_ := set $inherited "attest" (pick $v.attest "by" "autoRestartOff" "isolation" "maxDuplicates" "rollbackWindow") }}
 {{- range $name, $own := $v.migrations }}
   {{- $path := printf "migrations.%s." $name }}
+  {{- include "flinkmm2.normalize" $own }}
   {{- include "flinkmm2.refuseSecrets" (list $path $own) }}
   {{- $m := deepCopy $inherited }}
   {{- $replacesJob := include "flinkmm2.replacesJob" (list $v $own) }}

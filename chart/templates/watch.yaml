@@ -21,7 +21,7 @@ spec:
     matchLabels: {app.kubernetes.io/name: {{ $name }}-migration, flink-mm2/step: follow}
   template:
     {{- $command := printf "watch --follow --%s --metrics-addr :9464" (empty .Values.apply | ternary "resume" "apply") }}
-    {{- with .Values.followEvery }}{{ $command = print $command " --every " . }}{{ end }}
+    {{- with .Values.followEvery }}{{ $command = print $command " --every " (nospace .) }}{{ end }}
     {{- with .Values.followBytesPerSecond }}{{ $command = print $command " --bytes-per-second " (int64 .) }}{{ end }}
     {{- /* A new pod restarts the alerts' timers, so only what the process reads once replaces it. With apply, that is its state topic. */}}
     {{- $readOnce := list .Values.target .Values.state.topic }}

@@ -251,6 +251,9 @@ func addressOfJob(ctx context.Context, login config.Access, flinks []string) str
 	if len(flinks) < 2 {
 		return cmp.Or(flinks...)
 	}
+	for i, address := range flinks {
+		flinks[i] = login.FlinkURL(address)
+	}
 	joined, ok := yarn.Join(flinks...)
 	quiet := session.Options{Logger: slog.New(slog.DiscardHandler)} // Init gives the warnings
 	if ok && slices.ContainsFunc(quiet.JobManagers(ctx, login, joined), yarn.IsTrackingURL) {

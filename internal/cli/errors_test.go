@@ -274,7 +274,7 @@ func TestTheJobOfTheFlinkSection(t *testing.T) {
 		"{rest: http://f:8081}":                                               {flinkrest.Job{}, "flink.job: missing"},
 		"{job: copy}":                                                         {flinkrest.Job{}, "flink.rest: missing"},
 		"{rest: http://f:8081, job: 1b40, name: copy}":                        {flinkrest.Job{}, `flink.job: not a job id: "1b40"`},
-		"{rest: 'f:8081', job: copy}":                                         {flinkrest.Job{}, "flink.rest: base URL of Flink: "},
+		"{rest: 'li:hunter2@f:8081', job: copy}":                              {flinkrest.Job{}, "flink.rest: base URL of Flink: "},
 		"{rest: 'http://li:hunter2@f:8081/#/job', job: copy}":                 {flinkrest.Job{}, "the URL must not have a query or fragment"},
 		"{rest: 'http://li:hunter2/@f:8081', job: copy}":                      {flinkrest.Job{}, "flink.rest: base URL of Flink: the URL cannot be parsed"},
 		"{rest: http://f:8081, job: copy, login: li}":                         {flinkrest.Job{}, "flink.login: unknown field; flink has: resource, rest, job, name"},

@@ -148,6 +148,25 @@ func (x Access) ConnectClient(urls []string, more ...connectrest.Option) (*conne
 	return connectrest.NewCluster(urls, opts...)
 }
 
+var (
+	// nextHost matches a separator, and the beginning of the URL or the host that follows it.
+	nextHost = regexp.MustCompile(`\s*[,;，；]\s*(https?://|[\w.-]+:\d)`)
+	// bareHost matches HOST:PORT at the beginning of an entry of a list.
+	bareHost = regexp.MustCompile(`(^|,)([\w.-]+:\d)`)
+)
+
+// FlinkURL returns an address of Flink with commas between its hosts, and with http:// if it has no scheme.
+// It adds no scheme if there is a secret or a certificate, because the server may expect TLS.
+func (x Access) FlinkURL(address string) string {
+	afterLogin := strings.LastIndex(address, "@") + 1
+	address = address[:afterLogin] + nextHost.ReplaceAllString(address[afterLogin:], ",$1")
+	isSecured := afterLogin > 0 || x != Access{User: x.User}
+	if isSecured || strings.Contains(address, "://") {
+		return address
+	}
+	return bareHost.ReplaceAllString(address, "${1}http://$2")
+}
+
 // FlinkClient returns a client of a JobManager or a history server.
 func (x Access) FlinkClient(url string, more ...flinkrest.Option) (*flinkrest.Client, error) {
 	if err := fillPassword(&url); err != nil {

@@ -64,7 +64,7 @@ func (m *Migration) SetJob(id, rest string) error {
 	if m.Flink.REST == "" {
 		return hint.Usagef("the migration has no access to Flink's REST API, so it names no job")
 	}
-	rest = cmp.Or(rest, m.Flink.REST)
+	rest = cmp.Or(m.Flink.FlinkURL(rest), m.Flink.REST)
 	if _, passwords := WithoutPasswords(FlinkPasswordVariable, rest); rest != m.Flink.REST && len(passwords) > 0 {
 		return hint.Usagef("the URL has a password, which is not written to a file: write ${env:%s} in its place", FlinkPasswordVariable)
 	}

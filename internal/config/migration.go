@@ -187,6 +187,7 @@ func Read(path string, adjust ...func(*Migration)) (*Migration, error) {
 	if err := m.resolve(m.FileDir()); err != nil {
 		return nil, InFile(files, err)
 	}
+	m.Flink.REST = m.Flink.FlinkURL(m.Flink.REST)
 	m.sign()
 	for _, do := range adjust {
 		do(m)

@@ -30,6 +30,11 @@ type schemaNode struct {
 	Additional  json.RawMessage        `json:"additionalProperties,omitempty"`
 }
 
+func (n *schemaNode) allow(one, other string) {
+	n.Type = ""
+	n.AnyOf = []*schemaNode{{Type: one}, {Type: other}}
+}
+
 // fieldTable returns the meaning of each field that the manual lists.
 func fieldTable(t *testing.T) map[string]string {
 	t.Helper()
@@ -76,9 +81,12 @@ func (b *schemaBuilder) node(path string, typ reflect.Type, described bool) *sch
 			if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); name != "" {
 				n.Properties[name] = b.node(strings.TrimPrefix(path+"."+name, "."), f.Type, described)
 				if field := n.Properties[name]; f.Tag.Get("commas") != "" {
-					field.Type, field.AnyOf = "", []*schemaNode{{Type: "array"}, {Type: "string"}}
+					field.allow("array", "string")
 				}
 			}
+		}
+		if value := n.Properties["value"]; value != nil {
+			n.allow("object", value.Type)
 		}
 		return n
 	case reflect.Map:
@@ -99,6 +107,7 @@ func TestTheManualAndTheSchemaHaveEveryField(t *testing.T) {
 	b := schemaBuilder{t: t, meanings: fieldTable(t)}
 	root := b.node("", reflect.TypeFor[File](), false)
 	root.Schema, root.Description = "https://json-schema.org/draft/2020-12/schema", "migration.yaml of flinkmm2"
+	root.Properties["connector"].Properties["start"].allow("string", "integer")
 	for field := range b.meanings {
 		if !slices.Contains(b.used, field) {
 			t.Errorf("docs/configuration.md lists %s, which is not a field", field)

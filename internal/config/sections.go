@@ -112,7 +112,7 @@ func (m *Migration) checkBoundary(p *Problems) {
 type FlinkSection struct {
 	// Resource is the FlinkDeployment or FlinkSessionJob that owns the job, as NAMESPACE/KIND/NAME.
 	Resource string `json:"resource"`
-	REST     string `json:"rest"`
+	REST     string `commas:"true" json:"rest"`
 	Job      string `json:"job"`
 	Name     string `json:"name"`
 	Access

@@ -36,7 +36,7 @@ type server struct {
 func (o Options) JobManagers(ctx context.Context, access config.Access, addresses ...string) (urls []string) {
 	var servers []server
 	for _, address := range addresses {
-		hosts := yarn.Each(address)
+		hosts := yarn.Each(access.FlinkURL(address))
 		found := make([]server, len(hosts))
 		parallel.Each(len(hosts), len(hosts), func(i int) { found[i] = identify(ctx, access, hosts[i]) })
 		servers = append(servers, o.joinSilent(joinClusters(found))...)

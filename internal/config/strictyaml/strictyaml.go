@@ -20,8 +20,9 @@ import (
 )
 
 // Unmarshal reads a document into the value that v points to. Fields are named by their json
-// tags. A list with the tag commas:"true" may also be one text with commas. Where a text is
-// wanted, an unquoted value is taken as it is written. A [json.RawMessage] takes any value.
+// tags. A field with the tag commas:"true" may be a list, or one text with commas. A struct with
+// a field "value" may be written as only that value. Where a text is wanted, an unquoted value is
+// taken as it is written. A [json.RawMessage] takes any value.
 // A key that is repeated with another value is an error.
 func Unmarshal(data []byte, v any) error {
 	document, err := Parse(data)
@@ -124,6 +125,8 @@ func (d *decoder) decode(path string, n *node, v reflect.Value) {
 		for i, item := range n.items {
 			d.decode(fmt.Sprintf("%s[%d]", path, i), item, v.Index(i))
 		}
+	case k == reflect.Struct && n.isScalar() && hasValueField(v.Type()):
+		d.decodeStruct(path, &node{members: map[string]*node{"value": n}}, v)
 	case (k == reflect.Struct || k == reflect.Map) && n.kind != mapping && n.kind != null:
 		d.mismatch(path, string(mapping), n)
 	case k == reflect.Struct:
@@ -133,6 +136,13 @@ func (d *decoder) decode(path string, n *node, v reflect.Value) {
 	default:
 		d.decodeScalar(path, n, v)
 	}
+}
+
+func (n *node) isScalar() bool { return n.kind == text || n.kind == number || n.kind == boolean }
+
+func hasValueField(t reflect.Type) bool {
+	_, has := fieldNamed(t, "value")
+	return has
 }
 
 func (d *decoder) decodeMap(path string, n *node, v reflect.Value) {
@@ -167,7 +177,11 @@ func (d *decoder) decodeStruct(path string, n *node, v reflect.Value) {
 		case len(d.problems) >= maxProblems:
 		case !ok:
 			d.unknownField(path, at, key, member, v)
-		case member.kind == text && f.Tag.Get("commas") != "":
+		case member.kind == list && f.Type.Kind() == reflect.String && f.Tag.Get("commas") != "":
+			var items []string
+			d.decode(at, member, reflect.ValueOf(&items).Elem())
+			v.FieldByIndex(f.Index).SetString(strings.Join(items, ","))
+		case member.kind == text && f.Type.Kind() == reflect.Slice && f.Tag.Get("commas") != "":
 			v.FieldByIndex(f.Index).Set(reflect.ValueOf(strings.Split(member.text, ",")))
 		case member.plain && answer.MatchString(member.text) && isText(f.Type):
 			d.addf("%s: want a text, found true or false: put it in quotes", at)
@@ -249,7 +263,7 @@ func (d *decoder) decodeScalar(path string, n *node, v reflect.Value) {
 	scalar := yaml.Node{Kind: yaml.ScalarNode, Value: n.text}
 	switch {
 	case v.Kind() == reflect.String:
-		if n.kind != text && n.kind != number && n.kind != boolean {
+		if !n.isScalar() {
 			d.mismatch(path, string(text), n)
 		}
 		v.SetString(n.text)

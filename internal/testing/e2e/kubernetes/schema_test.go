@@ -83,6 +83,19 @@ func TestValues_MistakesInAnEntryAreRefused(t *testing.T) {
 	}
 }
 
+func TestValues_OtherSpellingsGiveTheSameObjects(t *testing.T) {
+	t.Parallel()
+	const entry = "migrations.orders."
+	usual, errUsual := template(entries(entry+"attest.maxDuplicates.value=0", entry+`flink.rest=rm1:8088\,rm2:8088`, "within=30min", "drain=PT5M")...)
+	other, errOther := template(entries(entry+"attest.maxDuplicates=0", entry+"flink.rest={rm1:8088,rm2:8088}", "within=30 min", "drain=PT5M")...)
+	if errUsual != nil || errOther != nil {
+		t.Fatal(errUsual, errOther)
+	}
+	if fmt.Sprint(usual) != fmt.Sprint(other) {
+		t.Errorf("got:\n%s\nwant:\n%s", other, usual)
+	}
+}
+
 func TestValues_SecretsMustBeReferences(t *testing.T) {
 	t.Parallel()
 	const jaas = `"a.Module required username=\"mm2\" password=\"SECRET\";"`
