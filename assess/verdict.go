@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
@@ -333,7 +334,9 @@ func (r *Result) judgeCutover(s *topicStudy, job *flinkJob) {
 		r.note("Topic %s is too busy to check in time whether the job is the only producer of its target.", topic)
 	}
 	if s.Target != "" && s.TargetPartitions < s.SourcePartitions {
-		fix := fmt.Sprintf("Add partitions: kafka-topics.sh --bootstrap-server <TARGET> --alter --topic %s --partitions %d", s.Target, s.SourcePartitions)
+		brokers, _ := s.target.Client.OptValue(kgo.SeedBrokers).([]string)
+		fix := fmt.Sprintf("Add partitions: kafka-topics.sh --bootstrap-server %s --alter --topic %s --partitions %d",
+			strings.Join(brokers, ","), s.Target, s.SourcePartitions)
 		r.decide(topic, fix, "Topic %s has %s on the target, but MirrorMaker 2 needs the source's %d.",
 			s.Target, english.Count(s.TargetPartitions, "partition"), s.SourcePartitions)
 	}

@@ -43,6 +43,8 @@ type Finding struct {
 	Scope      string     `json:"scope"`  // what it is about: "orders-0", "orders-0:200", "" for the whole migration
 	Detail     string     `json:"detail"` // what was found, with values
 	Acceptable Acceptable `json:"acceptable"`
+	// Wanted is the value that the remedy sets, such as a number of partitions. It is empty if the check knows none.
+	Wanted string `json:"wanted,omitempty"`
 	// Unmade is true if the check could not run. Such a check blocks like a failed one.
 	Unmade bool `json:"unmade"`
 	// Accepted is the waiver that covers a blocking finding, or nil. A waived finding has

@@ -85,13 +85,13 @@ func TestSchemaAndTypesHaveTheSameMembers(t *testing.T) {
 
 // An omitted field could be misread as a value: Connect treats an absent offset as a deletion.
 // Only the two predecessor members are omitted from a Flink plan, because they would change
-// its digest. The rows' origin says which kind of plan it is. sinceDraft and foundGroup are omitted for the same reason.
+// its digest. The rows' origin says which kind of plan it is. sinceDraft, wanted and foundGroup are omitted for the same reason.
 func TestEveryMemberOfAPlanIsAlwaysThere(t *testing.T) {
 	walk("plan", planSchema(t).Root, func(any) {}, func(place string, v any, _ func(any)) {
 		members, _ := v.(object)
 		if properties, ok := members["properties"].(object); ok && members["required"] != nil {
 			for name := range properties {
-				if !slices.Contains(members["required"].([]any), any(name)) && !slices.Contains([]string{"predecessor", "predecessorStopped", "sinceDraft", "foundGroup"}, name) {
+				if !slices.Contains(members["required"].([]any), any(name)) && !slices.Contains([]string{"predecessor", "predecessorStopped", "sinceDraft", "wanted", "foundGroup"}, name) {
 					t.Errorf("%s: %s is not required", place, name)
 				}
 			}

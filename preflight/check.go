@@ -129,6 +129,9 @@ func (r *Reporter) Info(scope, format string, args ...any) {
 	r.report(offsetmap.Info, scope, format, args...)
 }
 
+// wants sets [offsetmap.Finding.Wanted] of the finding that was just reported.
+func (r *Reporter) wants(value string) { r.findings[len(r.findings)-1].Wanted = value }
+
 // blockIf returns [Reporter.Block] if blocks is true, and otherwise [Reporter.Warn].
 func (r *Reporter) blockIf(blocks bool) func(scope, format string, args ...any) {
 	if blocks {

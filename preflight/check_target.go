@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
@@ -81,6 +82,7 @@ func targetMissing(c *Case, r *Reporter) {
 		case absent(target) && c.reportStall(source, target, name, r):
 		case absent(target):
 			r.Block(name, "the target has no topic %s, which is the destination of source topic %s", name, source.Name)
+			r.wants(strconv.Itoa(len(source.Partitions)))
 		default:
 			r.ran(name, target.Err)
 		}
@@ -97,6 +99,7 @@ func partitionCount(c *Case, r *Reporter) {
 		case t < s:
 			r.Block(name, "%s has %s, %s on the source has %d: MirrorMaker 2 would add %d to it",
 				name, english.Count(t, "partition"), source.Name, s, s-t)
+			r.wants(strconv.Itoa(s))
 		case t > s:
 			r.Info(name, "%s has %s, %s on the source has %d: nothing would be copied to the last %d",
 				name, english.Count(t, "partition"), source.Name, s, t-s)

@@ -109,8 +109,10 @@ func maxMessageBytes(c *Case, s *Surroundings, r *Reporter) {
 		}
 		if text := c.oversized(p, to); text != "" {
 			r.Block(p.name, "%s", text)
+			r.wants(strconv.Itoa(2 * c.Question.LargestRecords[p.source.Name]["none"]))
 		} else if to < from {
 			r.Block(p.name, "max.message.bytes is %d, but %s on the source accepts batches of up to %d bytes", to, p.source.Name, from)
+			r.wants(strconv.FormatInt(from, 10))
 		}
 		if smallestOf == "" || to < smallest {
 			smallest, smallestOf = to, p.name
@@ -211,9 +213,11 @@ func cleanupPolicies(_ *Case, _ *Surroundings, p pair, r *Reporter) error {
 	case to.compact && !from.compact:
 		r.Block(p.name, "cleanup.policy is %q, but %q for %s on the source: records without a key would be rejected, and only the latest record of each key would be kept",
 			to.policy, from.policy, p.source.Name)
+		r.wants(from.policy)
 	case !from.delete && targetDeletes:
 		r.Warn(p.name, "cleanup.policy is %q with retention.ms %d and retention.bytes %d, and %q for %s on the source, which keeps the latest record of each key",
 			to.policy, to.ms, to.bytes, from.policy, p.source.Name)
+		r.wants(from.policy)
 	}
 	return nil
 }
@@ -258,8 +262,10 @@ func targetRetention(c *Case, s *Surroundings, p pair, r *Reporter) error {
 	case ms && bytes:
 		r.Warn(p.name, "retention.ms is %d and retention.bytes is %d, but %s on the source keeps records longer (%d and %d)",
 			to.ms, to.bytes, p.source.Name, from.ms, from.bytes)
+		r.wants(strconv.FormatInt(from.ms, 10))
 	case ms:
 		r.Warn(p.name, "retention.ms is %d, but %s on the source keeps records longer (%d)", to.ms, p.source.Name, from.ms)
+		r.wants(strconv.FormatInt(from.ms, 10))
 	case bytes:
 		r.Warn(p.name, "retention.bytes is %d, but %s on the source keeps more (%d)", to.bytes, p.source.Name, from.bytes)
 	}

@@ -3,6 +3,7 @@ package preflight
 import (
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
@@ -89,6 +90,7 @@ func (c *Case) reportStall(source, target Topic, name string, r *Reporter) bool 
 	text := MissingPartitions(c.Facts.config(), source.Name, len(source.Partitions), len(target.Partitions))
 	if text != "" {
 		r.report(offsetmap.Block, name, "%s", text)
+		r.wants(strconv.Itoa(len(source.Partitions)))
 	}
 	return text != ""
 }

@@ -408,7 +408,7 @@ func (a *app) blockingText(w io.Writer, d *workspace.Discovery) {
 	if len(d.Blocking) == 0 {
 		return
 	}
-	_ = a.readFile() // for the names in the fixes, which stay placeholders if the file is not complete yet
+	_ = a.readFile(func(m *config.Migration) { a.read = m }) // a file with a TODO is not valid, but has the names for the fixes
 	fmt.Fprintln(w, "\nThese findings will block the dry run. Any waivers for them are at the end of the migration file:")
 	a.topics = map[string]string{}
 	for _, t := range d.Topics {

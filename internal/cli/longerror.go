@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/base/program"
+	"github.com/flinkmm2/flinkmm2/internal/checks/remedy"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/text/english"
 	"github.com/flinkmm2/flinkmm2/internal/text/escape"
@@ -96,8 +97,8 @@ func (a *app) firstFindings(e *offsetmap.BlockedError) string {
 		if more := before - len(rest) - 1; more > 0 {
 			fmt.Fprintf(&b, "\n  and %d more of %s", more, first.Check)
 		}
-		if remedy := all.Remedies[first.Check]; remedy != "" && listed < withRemedy {
-			b.WriteString("\n    -> " + remedy)
+		if fix := all.Remedies[first.Check]; fix != "" && listed < withRemedy {
+			b.WriteString("\n    -> " + fix)
 		}
 	}
 	if len(rest) > 0 {
@@ -114,7 +115,7 @@ func (a *app) worded(findings []offsetmap.Finding) *offsetmap.BlockedError {
 		if _, several := out.Remedies[r.Check]; several {
 			r = a.remedies([]offsetmap.Finding{{Check: r.Check}})[0]
 		}
-		out.Remedies[r.Check] = r.Text
+		out.Remedies[r.Check] = strings.Join(remedy.Lines(r.Text), "\n       ")
 	}
 	n := a.names()
 	n.Program = "" // a detail offers no command of the program, and may quote a user's text

@@ -68,7 +68,9 @@ func remediesTable(w io.Writer, all []remedy.Remedy) {
 		for _, scope := range r.Scopes {
 			scopes = append(scopes, tables.Dash(scope))
 		}
-		tables.Line(w, r.Check, english.List(scopes, 3), r.Text)
+		lines := remedy.Lines(r.Text)
+		tables.Line(w, r.Check, english.List(scopes, 3), lines[0])
+		tables.Lines(w, "\t\t", lines[1:])
 	}
 	for check, n := range collect.InOrder(left) {
 		fmt.Fprintf(w, "and %d more similar fixes for %s: -o json lists all\n", n, check)

@@ -94,8 +94,8 @@ type ShortAttest struct {
 // fileTemplates has the templates of all generated files. render replaces the function "path".
 var fileTemplates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("migration").Funcs(template.FuncMap{
-		"offersWaiver": remedy.OffersWaiver,
-		"json":         quoted, "path": filepath.Clean, "rest": restOfSample, "line": escape.Line, "fix": preflight.RemedyFor,
+		"offersWaiver": remedy.OffersWaiver, "lines": remedy.Lines,
+		"json": quoted, "path": filepath.Clean, "rest": restOfSample, "line": escape.Line, "fix": preflight.RemedyFor,
 	}).Parse(fileTemplate))
 })
 

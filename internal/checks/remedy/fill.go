@@ -75,8 +75,12 @@ func WithoutUser(base string) string {
 	return strings.TrimSuffix(u.String(), "/")
 }
 
-// fillScope fills a remedy for a finding of the scope.
-func (f Filler) fillScope(text, scope string) string {
+// wantedPlaceholders stand for [offsetmap.Finding.Wanted], which only findings about a target topic have.
+var wantedPlaceholders = []string{"<PARTITIONS>", "<BYTES>", "<MS>", "<POLICY>"}
+
+// fillFinding fills the remedy of a finding.
+func (f Filler) fillFinding(text string, finding offsetmap.Finding) string {
+	scope := finding.Scope
 	if scope == "" {
 		return fill(text, f.values)
 	}
@@ -90,6 +94,12 @@ func (f Filler) fillScope(text, scope string) string {
 	}
 	place, _, _ := strings.Cut(scope, ":")
 	f.place(values, place, strings.Contains(text, mirrorPartition))
+	if finding.Wanted != "" {
+		values["<TARGET-TOPIC>"] = scope // the names lack a topic that an update adds
+		for _, placeholder := range wantedPlaceholders {
+			values[placeholder] = finding.Wanted
+		}
+	}
 	return fill(strings.ReplaceAll(text, "<PARTITION>:<COUNT>", "<SCOPE>"), values)
 }
 

@@ -4,9 +4,7 @@ package remedy
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/checks/catalog"
@@ -60,10 +58,7 @@ func (f Filler) For(findings []offsetmap.Finding, reader hint.Reader) []Remedy {
 		if text == "" {
 			continue
 		}
-		if finding.Check == checkid.TargetMaxMessageBytes {
-			text = withSize(text, finding)
-		}
-		text = f.fillScope(text, finding.Scope)
+		text = f.fillFinding(text, finding)
 		i, known := at[key{finding.Check, text}]
 		if !known {
 			i = len(out)
@@ -153,27 +148,6 @@ const secondCopierRemedy = "Find the other job or replicator that copies this to
 
 const producerSizeRemedy = `Set "<SCOPE>" in the connector's config to the size that the finding asks for. If you know that the largest record fits, waive the scope.`
 
-// A finding has its sizes only in its text.
-var (
-	sourceLimit   = regexp.MustCompile(`on the source accepts batches of up to (\d+) bytes`)
-	largestRecord = regexp.MustCompile(`on the source has (\d+) bytes`)
-)
-
-// withSize fills in the size and the topic in a remedy of target/max-message-bytes.
-func withSize(text string, f offsetmap.Finding) string {
-	if offsetmap.ValidateTopic(f.Scope) == nil { // the plan lacks a topic that an update adds
-		text = strings.ReplaceAll(text, "<TARGET-TOPIC>", f.Scope)
-	}
-	if limit := sourceLimit.FindStringSubmatch(f.Detail); limit != nil {
-		return strings.ReplaceAll(text, "<BYTES>", limit[1])
-	}
-	if record := largestRecord.FindStringSubmatch(f.Detail); record != nil {
-		size, _ := strconv.Atoi(record[1]) // it has only digits
-		return strings.ReplaceAll(text, "<BYTES>", strconv.Itoa(2*size))
-	}
-	return text
-}
-
 // together says how the migrations of one job are cut over.
 const together = "[[ with workspace.Set||: run cutover --dry-run with -f DIRECTORY, the directory that holds them" +
 	"||: give each its own entry under migrations, with the same flink and its own rename]]. "
@@ -214,4 +188,23 @@ func commands(text string) []string {
 		}
 	}
 	return out
+}
+
+// Lines divides a long remedy into lines of whole sentences. A command stays on one line, so that it can be pasted.
+func Lines(text string) []string {
+	const longestWhole, width = 400, 200
+	if len(text) <= longestWhole {
+		return []string{text}
+	}
+	var lines []string
+	line := ""
+	for sentence := range strings.SplitAfterSeq(text, ". ") {
+		inCommand := strings.Count(line, "`")%2 == 1
+		if line != "" && !inCommand && len(line)+len(sentence) > width {
+			lines = append(lines, strings.TrimSpace(line))
+			line = ""
+		}
+		line += sentence
+	}
+	return append(lines, line)
 }
