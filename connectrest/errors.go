@@ -369,7 +369,7 @@ func judgeFailure(ctx context.Context, err error, connected bool) answer {
 		a.meaning = ErrTimedOut
 		a.retry = restapi.Quickly
 		if errors.Is(err, context.DeadlineExceeded) { // and not a bound of the transport's own
-			a.hint = "the attempt timed out (WithAttemptTimeout)"
+			a.hint = "the attempt timed out"
 		}
 	}
 	return a

@@ -309,7 +309,7 @@ func TestSlowBodyPastTheAttemptTimeout(t *testing.T) {
 	_, err := client.Offsets(t.Context(), "mm2")
 	checkMeanings(t, err, connectrest.ErrNoAnswer, connectrest.ErrTimedOut)
 	e, ok := errors.AsType[*connectrest.Error](err)
-	if !ok || e.Attempts != 3 || !strings.Contains(err.Error(), "WithAttemptTimeout") {
+	if !ok || e.Attempts != 3 || !strings.Contains(err.Error(), "the attempt timed out") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -150,7 +150,7 @@ func judgeFailure(ctx context.Context, err error) answer {
 		return answer{meaning: ErrNoAnswer}
 	}
 	if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
-		return answer{meaning: ErrNoAnswer, retry: restapi.Quickly, hint: "the attempt timed out (WithAttemptTimeout)"}
+		return answer{meaning: ErrNoAnswer, retry: restapi.Quickly, hint: "the attempt timed out"}
 	}
 	return answer{meaning: ErrNoAnswer, retry: restapi.Patiently}
 }

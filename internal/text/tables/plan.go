@@ -266,7 +266,9 @@ func Drafts(w io.Writer, drafts map[string]*migration.Draft, digest string) {
 			if names[line] == nil {
 				lines = append(lines, line)
 			}
-			names[line] = append(names[line], name)
+			if !slices.Contains(names[line], name) { // a draft can have a line twice
+				names[line] = append(names[line], name)
+			}
 		}
 	}
 	fmt.Fprintln(w)

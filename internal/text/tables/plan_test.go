@@ -69,3 +69,12 @@ func TestDrafts_LeavesWhatNeedsNoDecisionToTheWideTable(t *testing.T) {
 		}
 	}
 }
+
+func TestDrafts_NamesAMigrationOnceInARow(t *testing.T) {
+	warning := offsetmap.Finding{Severity: offsetmap.Warn, Check: "connector/capacity", Detail: "too slow"}
+	var page strings.Builder
+	tables.Drafts(&page, map[string]*migration.Draft{"orders": {Body: offsetmap.Body{Findings: []offsetmap.Finding{warning, warning}}}, "pay": {}}, "")
+	if want := "\norders\twarning\t"; !strings.Contains(page.String(), want) {
+		t.Errorf("got %q, want %q", &page, want)
+	}
+}
