@@ -179,8 +179,12 @@ type Topic struct {
 	Transforms bool `json:"transforms"`
 
 	// OnOtherCluster means that the job's offsets do not fit the given source.
+	//
+	// Deprecated: It only joins the packages of this module. Use [Result.Reasons].
 	OnOtherCluster bool `json:"-"`
 	// CopiedOnce means that the job has read records of the topic since its start, and that no sampled record is on the target twice.
+	//
+	// Deprecated: It only joins the packages of this module. Use [Result.Reasons].
 	CopiedOnce bool `json:"-"`
 	// Foreign is the number of recent target records that another producer wrote. It is zero
 	// whenever the job could have written them, so zero does not rule out another producer.

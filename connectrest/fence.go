@@ -6,6 +6,8 @@ import (
 	"errors"
 	"net/http"
 	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 
 // FenceTasks makes workers with exactly-once support abort the open transactions of a STOPPED connector's tasks.
@@ -14,7 +16,7 @@ import (
 //
 // Workers fence the tasks before every change of offsets, so FenceTasks deletes an offset that no connector has.
 // Writing a real offset again could undo a commit that came after it was read. Workers cannot delete an offset
-// of a connector with [Config.HasOwnOffsetsTopic]. Such a MirrorSourceConnector gets an invalid offset instead,
+// of a connector with its own offsets topic. Such a MirrorSourceConnector gets an invalid offset instead,
 // which it refuses after the fencing.
 //
 // The error is [ErrNotStopped] if the connector is not STOPPED, and [ErrOutcomeUnknown] if the workers could not
@@ -26,7 +28,7 @@ func (c *Client) FenceTasks(ctx context.Context, name string) error {
 		return err
 	}
 	entry := Offset{Partition: json.RawMessage(`{"flinkmm2":"fence"}`), Offset: json.RawMessage(`{"offset":0}`)}
-	if !config.HasOwnOffsetsTopic() || !IsMirrorSource(config["connector.class"]) {
+	if !restapi.HasOwnOffsetsTopic(config) || !IsMirrorSource(config["connector.class"]) {
 		entry = Offset{Partition: json.RawMessage(`{"cluster":"flinkmm2-fence","partition":0,"topic":"flinkmm2-fence"}`)}.Clear()
 	}
 	for attempt := 1; ; attempt++ {
@@ -43,11 +45,4 @@ func (c *Client) FenceTasks(ctx context.Context, name string) error {
 			return ended(sleepErr, err)
 		}
 	}
-}
-
-// HasOwnOffsetsTopic reports whether workers with exactly-once support may store the connector's offsets outside
-// their own offsets topic. A request that deletes such an offset times out, because the worker commits
-// its transaction before it writes the deletion (ConnectorOffsetBackingStore.set).
-func (c Config) HasOwnOffsetsTopic() bool {
-	return c["offsets.storage.topic"] != "" || c["producer.override.bootstrap.servers"] != ""
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
@@ -38,9 +39,9 @@ func (s *Snapshot) IsTransactional(ctx context.Context) bool {
 	return *s.transactional
 }
 
-// KeepsOffsets reports whether the workers would fail to delete a connector's offset: see [connectrest.Config.HasOwnOffsetsTopic].
+// KeepsOffsets reports whether the workers would fail to delete a connector's offset: see [restapi.HasOwnOffsetsTopic].
 func KeepsOffsets(ctx context.Context, workers preflight.Connect, config connectrest.Config) bool {
-	return config.HasOwnOffsetsTopic() && IsTransactional(ctx, workers, config)
+	return restapi.HasOwnOffsetsTopic(config) && IsTransactional(ctx, workers, config)
 }
 
 // Fence fences the tasks of a STOPPED connector, unless the workers are known to have no exactly-once support.

@@ -224,6 +224,8 @@ type JobSample struct {
 	// Deprecated: It only joins the packages of this module. Use the findings of the draft.
 	Consumers consumers.Job `json:"consumers,omitzero"`
 	// Readers has the consumer groups of each target topic that is drained. An active group has -1, and an inactive one the sum of its offsets.
+	//
+	// Deprecated: It only joins the packages of this module. Use the findings of the draft.
 	Readers map[string]map[string]int64 `json:"readers,omitempty"`
 	// Copies is that of the PlanRequest, if several migrations of the job are cut over together.
 	Copies map[string][]string `json:"copies,omitempty"`
