@@ -190,6 +190,24 @@ func checkValues(cmd *cobra.Command) error {
 	return nil
 }
 
+// checkCombinations reports what cobra's flag groups refuse, in plainer words than cobra's.
+func checkCombinations(flags *pflag.FlagSet) error {
+	for _, f := range visited(flags.Visit) {
+		grouped := func(annotation string) []string { return strings.Fields(strings.Join(f.Annotations[annotation], " ")) }
+		for _, other := range grouped("cobra_annotation_mutually_exclusive") {
+			if other != f.Name && flags.Changed(other) {
+				return hint.Usagef("--%s and --%s cannot be used together: leave out one of them", f.Name, other)
+			}
+		}
+		for _, other := range grouped("cobra_annotation_required_if_others_set") {
+			if !flags.Changed(other) {
+				return hint.Usagef("--%s needs --%s", f.Name, other)
+			}
+		}
+	}
+	return nil
+}
+
 // visited returns the values that visit yields.
 func visited[F any](visit func(func(F))) (all []F) {
 	visit(func(f F) { all = append(all, f) })
@@ -301,6 +319,9 @@ func (a *app) settleFlags(cmd *cobra.Command, _ []string) error {
 		return err
 	}
 	if err := checkValues(cmd); err != nil {
+		return err
+	}
+	if err := checkCombinations(cmd.Flags()); err != nil {
 		return err
 	}
 	a.settleFile()

@@ -91,7 +91,7 @@ func TestValues_OtherSpellingsGiveTheSameObjects(t *testing.T) {
 	if errUsual != nil || errOther != nil {
 		t.Fatal(errUsual, errOther)
 	}
-	if fmt.Sprint(usual) != fmt.Sprint(other) {
+	if usual != other {
 		t.Errorf("got:\n%s\nwant:\n%s", other, usual)
 	}
 }
