@@ -55,8 +55,12 @@ func (p *Pace) String() string {
 		sentences = append(sentences, fmt.Sprintf("%s is %s behind, and will catch up in about %s.", subject, lag, time.Duration(p.SecondsLeft)*time.Second))
 	}
 	if p.CopyRate > 0 {
-		sentences = append(sentences, fmt.Sprintf("It copied about %s a second, and its source received about %d.",
-			english.Count(capacity.About(p.CopyRate), "record"), capacity.About(p.SourceRate)))
+		received := "almost none"
+		if rate := capacity.About(p.SourceRate); rate > 0 {
+			received = fmt.Sprintf("about %d", rate)
+		}
+		sentences = append(sentences, fmt.Sprintf("It copied about %s a second, and its source received %s.",
+			english.Count(capacity.About(p.CopyRate), "record"), received))
 	}
 	if len(p.Unmeasured) > 0 {
 		sentences = append(sentences, "The lag of "+english.Few(p.Unmeasured)+" is not known, because other producers write too much there.")
@@ -113,6 +117,9 @@ func (m *Migration) MeasurePace(ctx context.Context, plan *offsetmap.Plan, proof
 	}
 	pace.Unmeasured = meter.shared.unmeasured()
 	pace.CaughtUp = pace.CaughtUp && len(pace.Unmeasured) == 0
+	if pace.CaughtUp && pace.CopyRate > 0 && pace.SourceRate == 0 { // a short measurement can fall between a producer's batches
+		pace.SourceRate = meter.sourceRateSincePlan()
+	}
 	if !pace.FallsBehind {
 		return pace, nil
 	}

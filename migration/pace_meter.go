@@ -34,8 +34,8 @@ type pacedPartition struct {
 	task           int
 	// written is the number of source records from C up to the offset counted.
 	written, counted int64
-	// end is the source's latest readable end offset.
-	end int64
+	// end is the source's latest readable end offset, and plannedEnd is its end offset in the plan.
+	end, plannedEnd int64
 	// copied is the number of target offsets after base, which leaves out what a proof has found to be no first copy.
 	// For a transactional connector, it is the number of source offsets after counted, which stays at C.
 	copied, base int64
@@ -72,6 +72,7 @@ func (m *Migration) newPaceMeter(ctx context.Context, plan *offsetmap.Plan, proo
 		}
 		p := &pacedPartition{source: row.TopicPartition, target: partitionOf(row.TargetTopic, row.Partition), task: taskOf[row.TopicPartition.String()]}
 		p.counted, _ = row.Next.Value()
+		p.plannedEnd, _ = row.LogEnd.Value()
 		p.base, _ = recorded.StartEnds[row.TopicPartition].Value()
 		if isCompared && !part.byLatestValues() && !meter.isTransactional {
 			p.written = part.Records + part.Unread
@@ -152,6 +153,15 @@ func (meter *paceMeter) readSource(ctx context.Context) error {
 		p.end, _ = ends[p.source].Offset.Value()
 	}
 	return err
+}
+
+// sourceRateSincePlan returns by how many offsets a second the source has grown since the plan was made.
+func (meter *paceMeter) sourceRateSincePlan() float64 {
+	var grown int64
+	for _, p := range meter.partitions {
+		grown += max(p.end-p.plannedEnd, 0)
+	}
+	return float64(grown) / max(meter.m.now().Sub(meter.plan.Body.CreatedAt.Time), time.Second).Seconds()
 }
 
 // readTarget returns the partitions that seem to lack records.
