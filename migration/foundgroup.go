@@ -8,12 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/consumers/readers"
 	"github.com/flinkmm2/flinkmm2/internal/text/english"
 	"github.com/flinkmm2/flinkmm2/internal/text/escape"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -22,13 +21,7 @@ import (
 
 // This file finds the job's consumer group by its offsets, if nobody has named it. Flink does not show the name, and
 // a job's group lags by up to a checkpoint interval, so another job's group can be nearer. A group is therefore
-// recorded only if the job commits offsets and there is no other candidate. It never blocks.
-
-// groupLister is the part of [*kadm.Client] that the search needs.
-type groupLister interface {
-	ListGroups(ctx context.Context, states ...string) (kadm.ListedGroups, error)
-	FetchManyOffsets(ctx context.Context, groups ...string) kadm.FetchOffsetsResponses
-}
+// recorded only if the job commits offsets, and no other candidate exists or can be hidden. It never blocks.
 
 const (
 	// mostGroups is how many of the nearest groups are read again after the stop.
@@ -46,7 +39,7 @@ type nearGroup struct {
 
 // searchGroups returns the groups without members whose offsets are nearest to the job's. A Flink job never joins its group.
 func (m *Migration) searchGroups(ctx context.Context, positions []offsetmap.Position) []nearGroup {
-	admin, canList := m.source.Admin.(groupLister)
+	admin, canList := m.source.Admin.(readers.Admin)
 	if !canList {
 		return nil
 	}
@@ -63,6 +56,9 @@ func (m *Migration) searchGroups(ctx context.Context, positions []offsetmap.Posi
 		}
 	}
 	near := nearestGroups(ctx, admin, ids, positions)
+	if len(near) == 1 && readers.CheckVisible(ctx, admin) != nil { // ACLs may hide the job's group
+		return nil
+	}
 	return near[:min(len(near), mostGroups)]
 }
 
@@ -91,7 +87,7 @@ func (m *Migration) jobCommits(ctx context.Context, job flinkrest.Evidence) bool
 
 // rereadGroups returns the current offsets of the groups that a search has found.
 func (m *Migration) rereadGroups(ctx context.Context, ids []string, positions []offsetmap.Position) []nearGroup {
-	admin, canList := m.source.Admin.(groupLister)
+	admin, canList := m.source.Admin.(readers.Admin)
 	if !canList {
 		return nil
 	}
@@ -105,7 +101,7 @@ func (m *Migration) rereadGroups(ctx context.Context, ids []string, positions []
 }
 
 // nearestGroups reads groups, and sorts them by their distance. It leaves out those that cannot be read.
-func nearestGroups(ctx context.Context, admin groupLister, ids []string, positions []offsetmap.Position) (near []nearGroup) {
+func nearestGroups(ctx context.Context, admin readers.Admin, ids []string, positions []offsetmap.Position) (near []nearGroup) {
 	const groupsPerRequest = 200
 	for some := range slices.Chunk(ids, groupsPerRequest) {
 		for id, answer := range admin.FetchManyOffsets(ctx, some...) {

@@ -178,7 +178,7 @@ func (n *initializer) askWhoWrites(r *assess.Result) {
 	r.Reasons = append(r.Reasons, assess.Reason{
 		Verdict: assess.NeedsDecision,
 		Text: fmt.Sprintf("The job's records are in %s on the target, but they may have come through a third cluster. "+
-			"These running jobs may pass them on from there: %s.", english.Few(doubtful), n.otherWriters),
+			"These running jobs may pass them on from there, unless they only read the target: %s.", english.Few(doubtful), n.otherWriters),
 		Fix: "Look up the brokers of this job's sink. If they are the target's, name the target topic, and list it in sharedTargets if those jobs write it too. " +
 			"Otherwise delete this migration, and migrate each job of the chain with its own source and target.",
 	})
