@@ -46,7 +46,8 @@ type ConnectNeeds struct {
 	// Principals are by default derived from the config.
 	Principals Principals
 	// Group is the workers' group.id, and WorkerTopics lists their internal topics, which are taken
-	// to be on the target. The ACLs for them are left out if they are empty.
+	// to be on the target. If the config is for exactly-once workers of another cluster, their ACLs are
+	// listed for the source too. The ACLs for them are left out if they are empty.
 	Group        string
 	WorkerTopics []string
 }
@@ -96,14 +97,33 @@ func ConnectRights(n ConnectNeeds) (all []ACL) {
 	for _, r := range n.transactionRights() {
 		onTarget(r)
 	}
-	if n.Group != "" {
-		onTarget(right(ofGroup, n.Group, "the workers' group", opRead))
+	for _, r := range n.workerRights() {
+		onTarget(r) // workers of another cluster store the connector's offsets there too
 	}
-	for _, topic := range collect.SortedUnique(n.WorkerTopics) {
-		onTarget(right(ofTopic, topic, "the workers' state", opRead, opWrite))
-		onTarget(right(ofTopic, topic, "creating and checking the topic", opCreate, opDescribeConfigs).only("the first start of the workers"))
+	if s.HasOwnOffsetClients() {
+		for _, r := range append(n.workerRights(), n.leaderRight()) {
+			onSource(r.only("workers of the source cluster"))
+		}
 	}
 	return all
+}
+
+// workerRights returns what all workers need on their own cluster.
+func (n ConnectNeeds) workerRights() (rights []ToolRight) {
+	if n.Group != "" {
+		rights = append(rights, right(ofGroup, n.Group, "the workers' group", opRead))
+	}
+	for _, topic := range collect.SortedUnique(n.WorkerTopics) {
+		rights = append(rights,
+			right(ofTopic, topic, "the workers' state", opRead, opWrite),
+			right(ofTopic, topic, "creating and checking the topic", opCreate, opDescribeConfigs).only("the first start of the workers"))
+	}
+	return rights
+}
+
+// leaderRight returns what workers with exactly-once support also need there.
+func (n ConnectNeeds) leaderRight() ToolRight {
+	return right(ofTransactionalID, leaderIDPrefix+cmp.Or(n.Group, unknownConnectGroup), "the leading worker's transactions", opDescribe, opWrite)
 }
 
 // leaderIDPrefix and the workers' group.id make the transactional id of their leader. A task's is GROUP-CONNECTOR-TASK.
@@ -116,12 +136,11 @@ func (n ConnectNeeds) transactionRights() []ToolRight {
 	group := cmp.Or(n.Group, unknownConnectGroup)
 	tasks := right(ofTransactionalID, group+"-", "the tasks' transactions", opDescribe, opWrite)
 	tasks.Prefixed = true
-	leader := right(ofTransactionalID, leaderIDPrefix+group, "the leading worker's transactions", opDescribe, opWrite)
-	hasOwnOffsetClients := s.IsSet(mm2config.KeyProducerBootstrap) && s.IsSet("consumer.override."+mm2config.BootstrapServers)
+	leader := n.leaderRight()
 	switch {
-	case hasOwnOffsetClients && len(n.WorkerTopics) == 0:
+	case s.HasOwnOffsetClients() && len(n.WorkerTopics) == 0:
 		return []ToolRight{tasks, right(ofTopic, "<OFFSET-STORAGE-TOPIC>", "the offsets, in a topic with the name of the workers' offsets topic", opRead, opWrite, opCreate)}
-	case hasOwnOffsetClients: // the leader writes to another cluster
+	case s.HasOwnOffsetClients(): // the leader writes to another cluster
 		return []ToolRight{tasks}
 	case s.IsSet(mm2config.KeyExactlyOnce):
 		return []ToolRight{tasks, leader}

@@ -40,6 +40,23 @@ func TestConnectRightsFollowFromTheConfig(t *testing.T) {
 	}
 }
 
+func TestConnectRights_CoversExactlyOnceWorkersOfTheSource(t *testing.T) {
+	t.Parallel()
+	got := linesOfACLs(preflight.ConnectRights(preflight.ConnectNeeds{
+		Group: "workers", WorkerTopics: []string{"offsets"}, Principals: preflight.Principals{Source: "User:a", Target: "User:b"},
+		Config: connectrest.Config{"producer.override.bootstrap.servers": "b:9092", "consumer.override.bootstrap.servers": "b:9092"},
+	}))
+	for _, want := range []string{
+		"source User:a: Read on group:workers", "source User:a: Read and Write on topic:offsets",
+		"source User:a: Describe and Write on transactional-id:connect-cluster-workers",
+		"target User:b: Read and Write on topic:offsets", "target User:b: Describe and Write on transactional-id:workers-*",
+	} {
+		if !slices.Contains(got, want) {
+			t.Errorf("got %q, want %q among them", got, want)
+		}
+	}
+}
+
 // listingACLs answers only DescribeACLs.
 type listingACLs struct {
 	preflight.Admin

@@ -119,7 +119,7 @@ func (s Set) ACLs(ctx context.Context, o ACLOptions) (all []preflight.ACL, _ err
 // of returns the ACLs of a migration, first on the source and then on the target.
 func (o ACLOptions) of(ctx context.Context, m *config.Migration) (all []preflight.ACL, _ error) {
 	if o.Missing && o.ConnectGroup == "" && m.Config[mm2config.KeyExactlyOnce] != "" { // the transactional ids contain the group
-		o.ConnectGroup = findConnectGroup(ctx, m)
+		o.ConnectGroup = cmp.Or(findConnectGroup(ctx, m.TargetCluster, m.Connect.URLs), findConnectGroup(ctx, m.SourceCluster, m.Connect.URLs))
 	}
 	for _, c := range session.RequiredACLs(m, o.Principal, o.ConnectGroup) {
 		acls := slices.Concat(c.Own, c.Connect)
@@ -134,16 +134,16 @@ func (o ACLOptions) of(ctx context.Context, m *config.Migration) (all []prefligh
 	return all, nil
 }
 
-// findConnectGroup returns the group on the target whose workers advertise the migration's URLs, or "".
-func findConnectGroup(ctx context.Context, m *config.Migration) string {
+// findConnectGroup returns the group on a cluster whose workers advertise the URLs, or "".
+func findConnectGroup(ctx context.Context, cluster config.Cluster, urls []string) string {
 	var addresses []string
-	for _, text := range m.Connect.URLs {
+	for _, text := range urls {
 		if u, err := url.Parse(text); err == nil {
 			addresses = append(addresses, u.Host)
 		}
 	}
 	var group preflight.ConnectGroup
-	_ = m.TargetCluster.Ask(ctx, func(admin *kadm.Client) (err error) { // after an error, the ACLs have a placeholder
+	_ = cluster.Ask(ctx, func(admin *kadm.Client) (err error) { // after an error, the ACLs have a placeholder
 		group, err = preflight.FindConnectGroup(ctx, admin, addresses...)
 		return err
 	})

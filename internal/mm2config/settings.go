@@ -120,6 +120,11 @@ const ProducerPrefix = "producer.override."
 // a connector's offsets and fence its tasks. Both must reach the data producer's cluster.
 func OffsetClientPrefixes() []string { return []string{"consumer.override.", "admin.override."} }
 
+// HasOwnOffsetClients reports whether the config is for exactly-once workers of another cluster than the target.
+func (s Settings) HasOwnOffsetClients() bool {
+	return s.IsSet(KeyProducerBootstrap) && s.IsSet("consumer.override."+BootstrapServers)
+}
+
 // OverridePrefixes returns the prefixes of all clients that the workers create for a connector.
 func OverridePrefixes() []string { return append(OffsetClientPrefixes(), ProducerPrefix) }
 

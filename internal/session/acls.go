@@ -49,6 +49,12 @@ func RequiredACLs(m *config.Migration, principal, connectGroup string) []Cluster
 	}
 	onSource, onTarget := preflight.ToolRights(needs)
 	onTarget = append(onTarget, stateRight(m))
+	if connectGroup != "" && (mm2config.Settings{Config: m.Config}).HasOwnOffsetClients() {
+		onSource = append(onSource, preflight.ToolRight{
+			Resource: kmsg.ACLResourceTypeGroup, Name: connectGroup, Operations: []kmsg.ACLOperation{kmsg.ACLOperationDescribe},
+			For: "the workers' group", Only: "workers of the source cluster",
+		})
+	}
 	connect := preflight.ConnectRights(preflight.ConnectNeeds{
 		Config: m.Config, Topics: topics, Prefixes: prefixes, Group: connectGroup, WorkerTopics: workers,
 		Principals: m.Connect.Principals(),
