@@ -151,7 +151,9 @@ func endTransactions(f *Facts) {
 	}
 	f.TargetTails = maps.Clone(f.TargetTails)
 	for tp, t := range f.TargetTails {
-		if isHeld(t.Stable, t.End) && !slices.ContainsFunc(hanging, func(o OpenTransaction) bool { return o.TopicPartition == tp }) {
+		isOverdue := f.Surroundings.overdueOnTarget[tp] == t.Stable
+		hangs := isOverdue || slices.ContainsFunc(hanging, func(o OpenTransaction) bool { return o.TopicPartition == tp })
+		if isHeld(t.Stable, t.End) && !hangs {
 			t.Stable = t.End
 			f.TargetTails[tp] = t
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
@@ -149,5 +150,22 @@ func TestAttestRecordsWhatWasObserved(t *testing.T) {
 	l.probe.Flink, l.probe.Delivery = nil, nil
 	if a := attested(stated); a.FlinkStopped != nil || a.Confirm.SinkEvidence != nil {
 		t.Errorf("what nobody has looked at was observed: %+v", a)
+	}
+}
+
+func TestAHangingTransactionOnOldBrokersBlocksARunningExactlyOnceJob(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, setup{old: true})
+	l.question.Running, l.probe.Running = true, true
+	l.question.Attestations.SinkGuarantee = attest(offsetmap.SinkExactlyOnce)
+	l.openOn(l.target, "hangs", "orders", 0, 1)
+	l.openOn(l.target, "ends", "orders", 0, 1)()
+	l.openOn(l.target, "has-old-timestamps", "orders", 1, 1)
+	if got := found(l.whole(), "target/open-transaction"); len(got) > 0 {
+		t.Errorf("within the timeout, got %v, want nothing", got)
+	}
+	l.probe.Now = func() time.Time { return time.Now().Add(2 * time.Hour) }
+	if got := found(l.whole(), "target/open-transaction"); len(got) != 1 || got[0].Scope != "orders-0:undescribed" || got[0].Severity != offsetmap.Block {
+		t.Errorf("after the timeout, got %v, want only orders-0 to block", got)
 	}
 }

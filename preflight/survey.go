@@ -118,7 +118,8 @@ type Surroundings struct {
 	sizes            offsetmap.Fact[byPartition[int64]]
 	sourceUnreported map[string]bool // see brokerSettings
 	targetUnreported map[string]bool
-	localStarts      byPartition[kafkaread.Listed] // of topics with remote storage
+	localStarts      byPartition[kafkaread.Listed]     // of topics with remote storage
+	overdueOnTarget  byPartition[offsetmap.NextOffset] // see overdueSurvey
 	noLocalStart     *kafkaread.UnmeasuredError
 
 	sourceDenied, targetDenied   deniedOperations
@@ -144,6 +145,7 @@ func (p Probe) Survey(ctx context.Context) Facts {
 	resample()
 	s.ConnectorLater = p.rereadConnector(ctx, f)
 	p.lintSurvey(ctx, f, &s)
+	p.overdueSurvey(ctx, f, &s)
 	p.sinkSurvey(ctx, &s)
 	p.abortedSurvey(ctx, f, &s)
 	p.deliverySurvey(ctx, f, &s, nil) // the target's end offsets are from before the window

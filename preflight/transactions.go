@@ -101,6 +101,9 @@ const (
 // producer does not cover another, which may be the Flink job.
 func (f Facts) reportHeld(r *Reporter, tp offsetmap.TopicPartition, t Tail) {
 	held := below(t.Stable, t.End)
+	if f.around().overdueOnTarget[tp] == t.Stable {
+		held += ", and the transaction is hanging, because it has outlasted the longest timeout"
+	}
 	all, described := f.TargetOpen.Get()
 	if !described {
 		r.Block(tp.String()+scopeUndescribed, "%s: %s", held, undescribed(f.TargetOpen.Err()))

@@ -1,9 +1,11 @@
 package preflight
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -55,6 +57,22 @@ type TransactionOwner struct {
 // coordinator checks for timeouts every 10 s
 // (transaction.abort.timed.out.transaction.cleanup.interval.ms), and clocks differ.
 const overdueAfter = 5 * time.Minute
+
+// overdueSurvey finds hanging transactions while the job runs, on a target that does not describe them. They have
+// been open for longer than the brokers allow, or than Flink's default timeout of an hour if that limit is unknown.
+func (p Probe) overdueSurvey(ctx context.Context, f Facts, s *Surroundings) {
+	if !p.Running || !s.targetSupport.LacksTransactions {
+		return
+	}
+	var limit time.Duration
+	for _, settings := range valueOf(s.TargetBrokers) {
+		ms, _ := settings.Int("transaction.max.timeout.ms")
+		limit = max(limit, time.Duration(ms)*time.Millisecond)
+	}
+	held := maps.Clone(f.TargetTails)
+	maps.DeleteFunc(held, func(_ offsetmap.TopicPartition, t Tail) bool { return !isHeld(t.Stable, t.End) })
+	s.overdueOnTarget = probe.OpenBefore(ctx, p.TargetOptions, held, f.At.Add(-cmp.Or(limit, time.Hour)-overdueAfter))
+}
 
 // describeOwners asks the coordinators for the owners of open transactions. If a transaction
 // has no owner, it asks the partition leader again.
