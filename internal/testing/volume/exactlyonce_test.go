@@ -74,27 +74,14 @@ func TestExactlyOnceWorkerSurvivesAStalledTargetWithTheAdvisedHeap(t *testing.T)
 	t.Logf("the worker holds %d MiB of the advised %d MiB", liveHeap(t, s.worker.PID()), heap)
 	time.Sleep(70 * time.Second) // a transaction expires after a minute
 	s.target.Continue(t)
+	// The worker has lost its group during the stall, so it restarts its tasks itself.
 	await(t, "the rest of the backlog", func() bool {
 		if !s.worker.Running() {
 			t.Fatal("the worker has died")
 		}
-		j.restartFailedTasks(t)
 		return s.target.count(t, busyTopic) > backlog
 	})
 	j.verifyExactlyOnce(t)
-}
-
-// restartFailedTasks follows the advice for a task whose transaction has expired. No task fails if the worker restarts
-// them first, because it has lost its group during the stall.
-func (j *busyJob) restartFailedTasks(t *testing.T) {
-	t.Helper()
-	status, err := j.connect.Status(t.Context(), busyConnector)
-	if err != nil || !slices.ContainsFunc(status.Tasks, func(task connectrest.TaskStatus) bool { return task.State == connectrest.StateFailed }) {
-		return
-	}
-	if update := j.run(t, 0, j.dir, "update", "--dry-run"); strings.Contains(update, "--approve") {
-		j.run(t, 0, j.dir, "update", "--approve", find(t, digest, update))
-	}
 }
 
 func (j *busyJob) cutOver(t *testing.T) {
