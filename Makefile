@@ -18,6 +18,7 @@ TOPICS ?= 300
 RUNS ?= 20
 LIVES ?= 1000
 OUT ?=
+SUITES ?=
 
 # No target is a file, and some have the name of a directory.
 .PHONY: $(shell sed -nE 's/^([a-z0-9-]+):.*/\1/p' $(MAKEFILE_LIST))
@@ -36,6 +37,9 @@ e2e: ## all tests of the product (Java 17, Maven, Chromium, promtool, Python, .c
 
 nightly: ## what CI runs, and every other test of make e2e and make containers; it installs what they need (Debian, root)
 	bash .ci/run all
+
+suites: ## every suite that a release must pass, or SUITES, on a clean checkout of HEAD; skips those that have passed (Debian, root)
+	@.ci/suites.sh $(SUITES)
 
 matrix: ## the tests of make e2e and make containers, also on Kafka 3.9 and on each line of Flink
 	FLINKMM2_MATRIX=1 $(MAKE) e2e containers
