@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kfake"
 	"go.uber.org/goleak"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -90,6 +91,20 @@ func newScript(t *testing.T) *script {
 	s.Server = httptest.NewServer(s)
 	t.Cleanup(s.Close)
 	return s
+}
+
+// inBubble returns the option with which a client in a bubble of package synctest reaches the script.
+func (s *script) inBubble(t *testing.T) connectrest.Option {
+	t.Helper()
+	network := new(kfake.VirtualNetwork)
+	listener, err := network.Listen("tcp", s.Listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &http.Server{Handler: s}
+	go server.Serve(listener)
+	t.Cleanup(func() { server.Close() })
+	return connectrest.WithTransport(&http.Transport{DialContext: network.DialContext})
 }
 
 func (s *script) on(request string, replies ...reply) *script {

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -301,17 +302,19 @@ func TestUnknownHostIsTriedTwiceMore(t *testing.T) {
 
 func TestSlowBodyPastTheAttemptTimeout(t *testing.T) {
 	s := newScript(t).on("GET /connectors/mm2/offsets", slow(200, `{"offsets":[`), status(200, `{"offsets":[]}`))
-	client := s.client(connectrest.WithAttemptTimeout(200 * time.Millisecond))
-	if got, err := client.Offsets(t.Context(), "mm2"); err != nil || len(got) != 0 {
-		t.Fatalf("got %v, %v", got, err)
-	}
-	s.on("GET /connectors/mm2/offsets", slow(200, `{"offsets":[`))
-	_, err := client.Offsets(t.Context(), "mm2")
-	checkMeanings(t, err, connectrest.ErrNoAnswer, connectrest.ErrTimedOut)
-	e, ok := errors.AsType[*connectrest.Error](err)
-	if !ok || e.Attempts != 3 || !strings.Contains(err.Error(), "the attempt timed out") {
-		t.Errorf("got %v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		client := dial(t, s.URL, newClock(), s.inBubble(t), connectrest.WithAttemptTimeout(200*time.Millisecond))
+		if got, err := client.Offsets(t.Context(), "mm2"); err != nil || len(got) != 0 {
+			t.Fatalf("got %v, %v", got, err)
+		}
+		s.on("GET /connectors/mm2/offsets", slow(200, `{"offsets":[`))
+		_, err := client.Offsets(t.Context(), "mm2")
+		checkMeanings(t, err, connectrest.ErrNoAnswer, connectrest.ErrTimedOut)
+		e, ok := errors.AsType[*connectrest.Error](err)
+		if !ok || e.Attempts != 3 || !strings.Contains(err.Error(), "the attempt timed out") {
+			t.Errorf("got %v", err)
+		}
+	})
 }
 
 // json decodes into what is there: a map keeps its keys, a list its elements.

@@ -19,6 +19,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -186,21 +187,23 @@ func TestStatus409IsClassifiedByItsText(t *testing.T) {
 	t.Run("stale for ever", func(t *testing.T) {
 		t.Parallel()
 		s := ready(t).on("POST /connectors", refuse(409, stale))
-		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-		defer cancel()
-		c := newClock()
-		c.during = func() {
-			if len(c.slept()) == 5 {
-				<-ctx.Done() // the deadline comes during a pause, and not during a write
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+			defer cancel()
+			c := newClock()
+			c.during = func() {
+				if len(c.slept()) == 5 {
+					<-ctx.Done() // the deadline comes during a pause, and not during a write
+				}
 			}
-		}
-		// If the worker itself reports a temporary conflict, retries continue past the budget.
-		_, err := dial(t, s.URL, c, connectrest.WithRetry(connectrest.RetryPolicy{Budget: time.Nanosecond})).Create(ctx, createMM2())
-		e, ok := errors.AsType[*connectrest.Error](err)
-		if !ok || !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, connectrest.ErrStaleConfig) ||
-			e.Attempts != 5 || e.Attempts != s.sent("POST /connectors") || e.Message != stale {
-			t.Errorf("sent %d: %+v", s.sent("POST /connectors"), err)
-		}
+			// If the worker itself reports a temporary conflict, retries continue past the budget.
+			_, err := dial(t, s.URL, c, s.inBubble(t), connectrest.WithRetry(connectrest.RetryPolicy{Budget: time.Nanosecond})).Create(ctx, createMM2())
+			e, ok := errors.AsType[*connectrest.Error](err)
+			if !ok || !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, connectrest.ErrStaleConfig) ||
+				e.Attempts != 5 || e.Attempts != s.sent("POST /connectors") || e.Message != stale {
+				t.Errorf("sent %d: %+v", s.sent("POST /connectors"), err)
+			}
+		})
 	})
 	t.Run("cancelled", func(t *testing.T) {
 		t.Parallel()

@@ -89,7 +89,7 @@ func TestWatchProvesTheFirstRecordsWhileTheRestArePending(t *testing.T) {
 	if proof, err := w.steps.Watch(t.Context(), w.plan, o); migration.ExitStatus(err) != migration.ExitDrift || proof.Outcome != "proven" {
 		t.Errorf("got %v, want a proof of the first records that names the stopped connector", err)
 	}
-	o = migration.WatchOptions{Until: migration.UntilCaughtUp(), Within: 2 * time.Second}
+	o = migration.WatchOptions{Until: migration.UntilCaughtUp(), Within: time.Minute, Quiet: time.Second}
 	proof, err := w.steps.Watch(t.Context(), w.plan, o)
 	if !errors.Is(err, migration.ErrNotProven) || proof.Pending != 5 || !slices.ContainsFunc(proof.Lag, func(p migration.LagPoint) bool { return p.Lag == 5 }) {
 		t.Errorf("%v, %+v", err, proof)

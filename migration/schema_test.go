@@ -152,7 +152,7 @@ func TestRollbackOffsetsAndProofOfARealMigrationFollowTheirSchemas(t *testing.T)
 	w.await("STOPPED")
 	w.source.produce(t, 0, 2)
 	w.target.produce(t, 2, 1)
-	failed, err := w.steps.Watch(t.Context(), w.plan, migration.WatchOptions{Within: time.Second})
+	failed, err := w.steps.Watch(t.Context(), w.plan, migration.WatchOptions{Within: time.Minute, Quiet: time.Second})
 	if err == nil || failed == nil {
 		t.Fatalf("%v, %v", failed, err)
 	}

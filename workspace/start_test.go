@@ -15,6 +15,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/base/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/workspace"
@@ -68,17 +69,38 @@ func skippingClock(atLeast time.Duration, each func()) migration.Option {
 func TestCutoverPausesUntilTheSlowestBusyPartitionIsCopied(t *testing.T) {
 	f, w := initialized(t)
 	silence := f.Worker.Inject(connecttest.SilencePartition{Topic: workspacetest.Topic, Partition: 1})
+	var polls atomic.Int64
+	f.TargetCluster.ControlKey(kmsg.ListOffsets.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
+		polls.Add(1)
+		return nil, nil, false
+	})
+	end := func(partition int32) int64 {
+		return f.TargetCluster.PartitionInfo(workspacetest.Topic, partition).HighWatermark
+	}
 	var released time.Time
 	var releasing sync.WaitGroup
-	releasing.Go(func() {
-		for silence.Hits() == 0 && ctxtime.Sleep(t.Context(), 10*time.Millisecond) == nil {
-			continue
-		}
-		time.Sleep(300 * time.Millisecond) // lets the other partitions be copied first
-		released = time.Now()
-		silence.Remove()
-	})
-	done, err := w.Cutover(t.Context(), f.busyAtStart())
+	t.Cleanup(releasing.Wait)
+	done, err := w.Cutover(t.Context(), duringPause(func() {
+		f.must(f.Produce(t.Context(), 1))
+		first, third := end(0), end(2)
+		releasing.Go(func() {
+			defer silence.Remove()
+			err := new(harness.Waiter).Poll(t.Context(), func() error {
+				if end(0) == first || end(2) == third {
+					polls.Store(0)
+					return errors.New("the other partitions have no copies")
+				}
+				if polls.Load() < 5 {
+					return errors.New("the cutover has not seen the other partitions' copies")
+				}
+				return nil
+			})
+			if err != nil {
+				t.Error(err)
+			}
+			released = time.Now()
+		})
+	}))
 	f.must(err)
 	releasing.Wait()
 	if p := done.Pause; p == nil || p.AtLeast || p.To.Before(released) {

@@ -233,21 +233,23 @@ func TestPartialWrite(t *testing.T) {
 // old state.
 func TestTimedOutWriteArrivesLater(t *testing.T) {
 	t.Parallel()
-	s, w := stopped(t)
-	w.Inject(connecttest.RequestTimeout{Requests: connecttest.Requests{Method: "PATCH", Times: 1}, WorkAfter: 300 * time.Millisecond})
-	r := s.call(t, "PATCH", "/connectors/mm2/offsets", entries(at("orders", 0, 9)))
-	if r.status != http.StatusInternalServerError || !r.says("Request timed out. ...") {
-		t.Errorf("PATCH: %s", r)
-	}
-	seen := make(map[string]bool)
-	await(t, "the late write", func() (any, bool) {
-		got := s.offsets(t, "mm2")[storedOrders]
-		seen[got] = true
-		return got, got == `{"offset":9}`
+	inBubble(t, func(t *testing.T) {
+		s, w := stopped(t)
+		w.Inject(connecttest.RequestTimeout{Requests: connecttest.Requests{Method: "PATCH", Times: 1}, WorkAfter: 300 * time.Millisecond})
+		r := s.call(t, "PATCH", "/connectors/mm2/offsets", entries(at("orders", 0, 9)))
+		if r.status != http.StatusInternalServerError || !r.says("Request timed out. ...") {
+			t.Errorf("PATCH: %s", r)
+		}
+		seen := make(map[string]bool)
+		await(t, "the late write", func() (any, bool) {
+			got := s.offsets(t, "mm2")[storedOrders]
+			seen[got] = true
+			return got, got == `{"offset":9}`
+		})
+		if !seen[`{"offset":5}`] {
+			t.Error("the write was there before the answer")
+		}
 	})
-	if !seen[`{"offset":5}`] {
-		t.Error("the write was there before the answer")
-	}
 }
 
 // Late work ends with the worker.

@@ -179,59 +179,67 @@ func running(t *testing.T, opts ...connecttest.Option) (*stage, *connecttest.Wor
 // offsets waits for them, so that their last commit does not overwrite it.
 func TestSlowStop(t *testing.T) {
 	t.Parallel()
-	s, w := running(t)
-	w.Inject(connecttest.SlowStop{Connector: "mm2", For: 300 * time.Millisecond})
-	s.must(t, http.StatusNoContent, "PUT", "/connectors/mm2/stop", nil)
-	s.awaitStates(t, "mm2", "STOPPED/RUNNING")
-	s.check(t, "mm2", row{method: "GET", path: "/connectors/NAME/tasks", status: 200, is: `[]`})
-	s.must(t, http.StatusOK, "PATCH", "/connectors/mm2/offsets", entries(at("orders", 0, 3)))
-	s.awaitStates(t, "mm2", "STOPPED")
-	diff(t, "offsets", map[string]string{"source/orders/0": `{"offset":3}`}, s.offsets(t, "mm2"))
+	inBubble(t, func(t *testing.T) {
+		s, w := running(t)
+		w.Inject(connecttest.SlowStop{Connector: "mm2", For: 300 * time.Millisecond})
+		s.must(t, http.StatusNoContent, "PUT", "/connectors/mm2/stop", nil)
+		s.awaitStates(t, "mm2", "STOPPED/RUNNING")
+		s.check(t, "mm2", row{method: "GET", path: "/connectors/NAME/tasks", status: 200, is: `[]`})
+		s.must(t, http.StatusOK, "PATCH", "/connectors/mm2/offsets", entries(at("orders", 0, 3)))
+		s.awaitStates(t, "mm2", "STOPPED")
+		diff(t, "offsets", map[string]string{"source/orders/0": `{"offset":3}`}, s.offsets(t, "mm2"))
+	})
 }
 
 // A task that outlives the graceful timeout is abandoned, and its last commit
 // overwrites what was written meanwhile.
 func TestAbandonedTaskCommitsLater(t *testing.T) {
 	t.Parallel()
-	s, w := running(t, connecttest.WithGracefulTimeout(50*time.Millisecond))
-	w.Inject(connecttest.SlowStop{For: 600 * time.Millisecond})
-	s.must(t, http.StatusNoContent, "PUT", "/connectors/mm2/stop", nil)
-	s.awaitStates(t, "mm2", "STOPPED")
-	s.must(t, http.StatusOK, "PATCH", "/connectors/mm2/offsets", entries(at("orders", 0, 3)))
-	diff(t, "offsets", map[string]string{"source/orders/0": `{"offset":3}`}, s.offsets(t, "mm2"))
-	s.awaitOffsets(t, "mm2", map[string]string{"source/orders/0": `{"offset":9}`})
+	inBubble(t, func(t *testing.T) {
+		s, w := running(t, connecttest.WithGracefulTimeout(50*time.Millisecond))
+		w.Inject(connecttest.SlowStop{For: 600 * time.Millisecond})
+		s.must(t, http.StatusNoContent, "PUT", "/connectors/mm2/stop", nil)
+		s.awaitStates(t, "mm2", "STOPPED")
+		s.must(t, http.StatusOK, "PATCH", "/connectors/mm2/offsets", entries(at("orders", 0, 3)))
+		diff(t, "offsets", map[string]string{"source/orders/0": `{"offset":3}`}, s.offsets(t, "mm2"))
+		s.awaitOffsets(t, "mm2", map[string]string{"source/orders/0": `{"offset":9}`})
+	})
 }
 
 func TestStragglingCommit(t *testing.T) {
 	t.Parallel()
-	s, w := running(t)
-	injected := w.Inject(connecttest.StragglingCommit{Connector: "mm2", After: 400 * time.Millisecond})
-	other := w.Inject(connecttest.StragglingCommit{Connector: "another", After: time.Hour})
-	s.must(t, http.StatusNoContent, "PUT", "/connectors/mm2/stop", nil)
-	s.awaitStates(t, "mm2", "STOPPED")
-	s.must(t, http.StatusOK, "PATCH", "/connectors/mm2/offsets", entries(at("orders", 0, 3)))
-	diff(t, "offsets", map[string]string{"source/orders/0": `{"offset":3}`}, s.offsets(t, "mm2"))
-	s.awaitOffsets(t, "mm2", map[string]string{"source/orders/0": `{"offset":9}`})
-	if injected.Hits() != 1 || other.Hits() != 0 {
-		t.Errorf("hits %d and %d, want 1 and 0", injected.Hits(), other.Hits())
-	}
+	inBubble(t, func(t *testing.T) {
+		s, w := running(t)
+		injected := w.Inject(connecttest.StragglingCommit{Connector: "mm2", After: 400 * time.Millisecond})
+		other := w.Inject(connecttest.StragglingCommit{Connector: "another", After: time.Hour})
+		s.must(t, http.StatusNoContent, "PUT", "/connectors/mm2/stop", nil)
+		s.awaitStates(t, "mm2", "STOPPED")
+		s.must(t, http.StatusOK, "PATCH", "/connectors/mm2/offsets", entries(at("orders", 0, 3)))
+		diff(t, "offsets", map[string]string{"source/orders/0": `{"offset":3}`}, s.offsets(t, "mm2"))
+		s.awaitOffsets(t, "mm2", map[string]string{"source/orders/0": `{"offset":9}`})
+		if injected.Hits() != 1 || other.Hits() != 0 {
+			t.Errorf("hits %d and %d, want 1 and 0", injected.Hits(), other.Hits())
+		}
+	})
 }
 
 // A stop ends the tasks even if the connector is resumed before the worker applies the
 // stop. The old tasks are neither shown nor running afterwards.
 func TestResumeDirectlyAfterStopStartsNewTasks(t *testing.T) {
 	t.Parallel()
-	s, w := running(t, connecttest.WithSettleTime(200*time.Millisecond), connecttest.WithOffsetFlushInterval(time.Hour))
-	injected := w.Inject(connecttest.WrongSeek{By: -1})
-	s.must(t, http.StatusNoContent, "PUT", "/connectors/mm2/stop", nil)
-	s.must(t, http.StatusAccepted, "PUT", "/connectors/mm2/resume", nil)
-	// New tasks read the offset that the old ones committed.
-	awaitValues(t, s.target, "orders", 0, append(expected("orders", 0, 0, 10), "orders/0/9"))
-	s.awaitStates(t, "mm2", "RUNNING/RUNNING")
-	if tasks := decode[[]any](t, s.must(t, http.StatusOK, "GET", "/connectors/mm2/tasks", nil)); len(tasks) != 1 {
-		t.Errorf("tasks = %v, want one", tasks)
-	}
-	if injected.Hits() != 1 {
-		t.Errorf("%d tasks were started, want 1", injected.Hits())
-	}
+	inBubble(t, func(t *testing.T) {
+		s, w := running(t, connecttest.WithSettleTime(200*time.Millisecond), connecttest.WithOffsetFlushInterval(time.Hour))
+		injected := w.Inject(connecttest.WrongSeek{By: -1})
+		s.must(t, http.StatusNoContent, "PUT", "/connectors/mm2/stop", nil)
+		s.must(t, http.StatusAccepted, "PUT", "/connectors/mm2/resume", nil)
+		// New tasks read the offset that the old ones committed.
+		awaitValues(t, s.target, "orders", 0, append(expected("orders", 0, 0, 10), "orders/0/9"))
+		s.awaitStates(t, "mm2", "RUNNING/RUNNING")
+		if tasks := decode[[]any](t, s.must(t, http.StatusOK, "GET", "/connectors/mm2/tasks", nil)); len(tasks) != 1 {
+			t.Errorf("tasks = %v, want one", tasks)
+		}
+		if injected.Hits() != 1 {
+			t.Errorf("%d tasks were started, want 1", injected.Hits())
+		}
+	})
 }

@@ -9,10 +9,13 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net"
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	gocmp "github.com/google/go-cmp/cmp"
@@ -37,6 +40,10 @@ const within = 30 * time.Second
 // broker starts an embedded cluster of one broker.
 func broker(t testing.TB, id string, opts ...kfake.Opt) []string {
 	t.Helper()
+	if network := networkOf(t); network != nil {
+		ports := map[string]int{sourceID: 9001, targetID: 9002}
+		opts = append(opts, kfake.Ports(ports[id]), kfake.ListenFn(network.Listen))
+	}
 	c, err := fakekafka.NewCluster(append([]kfake.Opt{kfake.NumBrokers(1), kfake.ClusterID(id)}, opts...)...)
 	if err != nil {
 		t.Fatal(err)
@@ -66,6 +73,10 @@ type stage struct {
 func embedded(t testing.TB, opts ...connecttest.Option) (*stage, *connecttest.Worker) {
 	t.Helper()
 	s := &stage{source: broker(t, sourceID), target: broker(t, targetID), version: "4.3.1"}
+	if network := networkOf(t); network != nil {
+		listen := func(kind, _ string) (net.Listener, error) { return network.Listen(kind, "localhost:8083") }
+		opts = append(opts, connecttest.WithListen(listen), connecttest.WithKafkaOptions(kgo.Dialer(network.DialContext)))
+	}
 	w, err := connecttest.NewWorker(t.Context(), s.target, opts...)
 	if err != nil {
 		t.Fatal(err)
@@ -78,6 +89,9 @@ func embedded(t testing.TB, opts ...connecttest.Option) (*stage, *connecttest.Wo
 
 func httpClient(t testing.TB) *http.Client {
 	transport := &http.Transport{}
+	if network := networkOf(t); network != nil {
+		transport.DialContext = network.DialContext
+	}
 	t.Cleanup(transport.CloseIdleConnections)
 	return &http.Client{Transport: transport, Timeout: 2 * time.Minute}
 }
@@ -366,6 +380,9 @@ func diff(t testing.TB, what string, want, got any) {
 
 func kafka(t testing.TB, brokers []string, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
+	if network := networkOf(t); network != nil {
+		opts = append(opts, kgo.Dialer(network.DialContext))
+	}
 	cl, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(brokers...), kgo.MetadataMinAge(20 * time.Millisecond),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1),
@@ -565,4 +582,23 @@ func addPartitions(t testing.TB, brokers []string, topic string, total int) {
 		details, err := kadm.NewClient(kafka(t, brokers)).ListTopics(t.Context(), topic)
 		return details, err == nil && len(details[topic].Partitions) == total
 	})
+}
+
+// networks has the network of each test that runs in a bubble.
+var networks sync.Map
+
+// inBubble runs a test on a virtual clock, so that a fault's delay cannot end before the test has observed it.
+func inBubble(t *testing.T, test func(*testing.T)) {
+	synctest.Test(t, func(t *testing.T) {
+		networks.Store(t, new(kfake.VirtualNetwork))
+		t.Cleanup(func() { time.Sleep(time.Minute) }) // the brokers' delayed responses end
+		test(t)
+	})
+}
+
+// networkOf returns nil unless the test runs in a bubble.
+func networkOf(t testing.TB) *kfake.VirtualNetwork {
+	stored, _ := networks.Load(t)
+	network, _ := stored.(*kfake.VirtualNetwork)
+	return network
 }

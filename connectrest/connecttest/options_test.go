@@ -53,15 +53,17 @@ func TestKafkaOptionsReachEveryClient(t *testing.T) {
 // A request that waits too long for the tasks to stop times out, and writes nothing.
 func TestRequestTimeout(t *testing.T) {
 	t.Parallel()
-	s, w := running(t, connecttest.WithRequestTimeout(50*time.Millisecond))
-	w.Inject(connecttest.SlowStop{For: 500 * time.Millisecond})
-	s.must(t, http.StatusNoContent, "PUT", "/connectors/mm2/stop", nil)
-	s.check(t, "mm2", row{
-		method: "PATCH", path: "/connectors/NAME/offsets", body: entries(at("orders", 0, 3)), status: 500,
-		message: "Request timed out. The last operation the worker completed was modifying offsets for connector NAME, which began at ...",
+	inBubble(t, func(t *testing.T) {
+		s, w := running(t, connecttest.WithRequestTimeout(50*time.Millisecond))
+		w.Inject(connecttest.SlowStop{For: 500 * time.Millisecond})
+		s.must(t, http.StatusNoContent, "PUT", "/connectors/mm2/stop", nil)
+		s.check(t, "mm2", row{
+			method: "PATCH", path: "/connectors/NAME/offsets", body: entries(at("orders", 0, 3)), status: 500,
+			message: "Request timed out. The last operation the worker completed was modifying offsets for connector NAME, which began at ...",
+		})
+		s.awaitStates(t, "mm2", "STOPPED")
+		s.awaitOffsets(t, "mm2", map[string]string{"source/orders/0": `{"offset":9}`})
 	})
-	s.awaitStates(t, "mm2", "STOPPED")
-	s.awaitOffsets(t, "mm2", map[string]string{"source/orders/0": `{"offset":9}`})
 }
 
 // topic.tracking.allow.reset=false shows the topics and keeps them.

@@ -131,18 +131,20 @@ func TestRestartOfARunningWorkerRepeatsNothing(t *testing.T) {
 // runs again.
 func TestStatusAfterRestartIsOldForAMoment(t *testing.T) {
 	t.Parallel()
-	s, w := running(t, connecttest.WithSettleTime(300*time.Millisecond))
-	if err := w.Restart(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if got := s.status(t, "mm2").states(); got != "UNASSIGNED/UNASSIGNED" {
-		t.Errorf("status after the restart = %s", got)
-	}
-	w.Kill()
-	if err := w.Restart(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	s.awaitStates(t, "mm2", "RUNNING/RUNNING")
+	inBubble(t, func(t *testing.T) {
+		s, w := running(t, connecttest.WithSettleTime(300*time.Millisecond))
+		if err := w.Restart(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if got := s.status(t, "mm2").states(); got != "UNASSIGNED/UNASSIGNED" {
+			t.Errorf("status after the restart = %s", got)
+		}
+		w.Kill()
+		if err := w.Restart(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		s.awaitStates(t, "mm2", "RUNNING/RUNNING")
+	})
 }
 
 func TestRestartAfterCloseIsRefused(t *testing.T) {

@@ -18,47 +18,50 @@ import (
 // For the others, the empty answer must not pass for the end of the log.
 func TestConcurrentReadsShareRequests(t *testing.T) {
 	t.Parallel()
-	const partitions, large = 100, 5
-	c, cl, _ := cluster(t)
-	create(t, c, "orders", partitions)
-	var records []*kgo.Record
-	for p := range int32(partitions) {
-		r := &kgo.Record{Topic: "orders", Partition: p, Value: make([]byte, 10)}
-		if p%(partitions/large) == 0 {
-			r.Value = make([]byte, 5000)
-			rand.Read(r.Value)
-		}
-		records = append(records, r)
-	}
-	if err := cl.ProduceSync(t.Context(), records...).FirstErr(); err != nil {
-		t.Fatal(err)
-	}
-	var requests atomic.Int32
-	c.ControlKey(int16(kmsg.Fetch), func(kmsg.Request) (kmsg.Response, error, bool) {
-		if requests.Add(1) == 1 {
-			time.Sleep(50 * time.Millisecond) // the other reads queue up
-		}
-		return nil, nil, false
-	})
-	fetcher := kafkaread.NewFetcher(connect(t, c))
-	fetcher.Prepare(t.Context(), "orders")
-	var wg sync.WaitGroup
-	for i := range int32(2 * partitions) { // each partition twice
-		wg.Go(func() {
-			p, n := i%partitions, 0
-			_, err := fetcher.Read(t.Context(), tp("orders", p), 0, 1, kafkaread.Reading{Bytes: 1000}, func(r *kgo.Record) bool {
-				n += len(r.Value)
-				return true
-			})
-			if err != nil || n != len(records[p].Value) {
-				t.Errorf("partition %d: read %d bytes: %v", p, n, err)
+	inBubble(t, func(t *testing.T, b *bubble) {
+		const partitions, large = 100, 5
+		c := b.Cluster
+		cl := b.connect(t, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		create(t, c, "orders", partitions)
+		var records []*kgo.Record
+		for p := range int32(partitions) {
+			r := &kgo.Record{Topic: "orders", Partition: p, Value: make([]byte, 10)}
+			if p%(partitions/large) == 0 {
+				r.Value = make([]byte, 5000)
+				rand.Read(r.Value)
 			}
+			records = append(records, r)
+		}
+		if err := cl.ProduceSync(t.Context(), records...).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+		var requests atomic.Int32
+		c.ControlKey(int16(kmsg.Fetch), func(kmsg.Request) (kmsg.Response, error, bool) {
+			if requests.Add(1) == 1 {
+				time.Sleep(50 * time.Millisecond) // the other reads queue up
+			}
+			return nil, nil, false
 		})
-	}
-	wg.Wait()
-	if n := requests.Load(); n > partitions/2 {
-		t.Errorf("%d requests", n)
-	}
+		fetcher := kafkaread.NewFetcher(b.connect(t))
+		fetcher.Prepare(t.Context(), "orders")
+		var wg sync.WaitGroup
+		for i := range int32(2 * partitions) { // each partition twice
+			wg.Go(func() {
+				p, n := i%partitions, 0
+				_, err := fetcher.Read(t.Context(), tp("orders", p), 0, 1, kafkaread.Reading{Bytes: 1000}, func(r *kgo.Record) bool {
+					n += len(r.Value)
+					return true
+				})
+				if err != nil || n != len(records[p].Value) {
+					t.Errorf("partition %d: read %d bytes: %v", p, n, err)
+				}
+			})
+		}
+		wg.Wait()
+		if n := requests.Load(); n > partitions/2 {
+			t.Errorf("%d requests", n)
+		}
+	})
 }
 
 func TestAReadOutlivesTheOneWhoseRequestItShares(t *testing.T) {
