@@ -333,7 +333,7 @@ func (e *explainer) explain(ctx context.Context, p *Compared) (Between, error) {
 	var hidden, aborted int64
 	var shown bool
 	_, err := e.fetcher.Read(ctx, p.TopicPartition, from, goal, kafkaread.Reading{
-		Isolation: e.isolation, Bytes: fetchBytes, Skipped: func(int64) { hidden++ }, Aborted: func(int64) { aborted++ },
+		Isolation: e.isolation, Bytes: fetchBytes, Skipped: func(int64) { hidden++ }, Aborted: func(kafkaread.Producer) { aborted++ },
 	}, func(*kgo.Record) bool {
 		shown = true
 		return false

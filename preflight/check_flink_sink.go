@@ -38,7 +38,7 @@ const (
 func (p Probe) SinksCommitted(ctx context.Context) []offsetmap.Finding {
 	s := Surroundings{targetSupport: kafkaread.SupportOf(ctx, p.Target)}
 	p.sinkSurvey(ctx, &s)
-	setUnknown(&s.abortedProducers, probe.ErrNoTransactions)
+	setUnknown(&s.aborted, probe.ErrNoTransactions)
 	r := reporterOf(checkid.FlinkSinkTransactions)
 	sinkPrepared(&Case{Question: Question{Sinks: p.Sinks}}, &s, r)
 	slices.SortFunc(r.findings, offsetmap.Finding.Compare)
@@ -86,10 +86,10 @@ func sinkPrepared(c *Case, s *Surroundings, r *Reporter) {
 // preparedByRecords is for a target whose coordinators cannot be asked. There, target/open-transaction shows a
 // transaction that has not ended, and the target's last records show one that was aborted.
 func preparedByRecords(prepared []flinkstate.Transaction, s *Surroundings, r *Reporter) {
-	aborted, _ := needs(r, "", s.abortedProducers) // it is absent while the job runs
+	aborted, _ := needs(r, "", s.aborted) // it is absent while the job runs
 	r.Saw("", "%v, so the stable offsets and the last records show whether they were committed", probe.ErrNoTransactions)
 	for _, t := range prepared {
-		if aborted[probe.Producer{ID: t.ProducerID, Epoch: t.Epoch}] {
+		if aborted.Has(kafkaread.Producer{ID: t.ProducerID, Epoch: t.Epoch}) {
 			r.Block(t.TransactionalID, "the target has aborted records of producer %d, epoch %d: its records before the cutover offset are lost", t.ProducerID, t.Epoch)
 		}
 	}

@@ -190,6 +190,35 @@ func TestOnOldBrokersTheRecordsShowHowAPreparedTransactionEnded(t *testing.T) {
 	}
 }
 
+func TestResurveyFindsAnAbortBeforeManyOtherRecords(t *testing.T) {
+	t.Parallel()
+	for name, abortsEarly := range map[string]bool{"before the first survey": true, "after it": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			l := newLab(t, setup{old: true})
+			w := l.sink()
+			if abortsEarly {
+				w.end(kgo.TryAbort)
+			}
+			l.probe.Running = true
+			before := l.observe()
+			if !abortsEarly {
+				w.end(kgo.TryAbort)
+			}
+			others := make([]*kgo.Record, 1500)
+			for i := range others {
+				others[i] = &kgo.Record{Topic: "orders"}
+			}
+			l.must(l.to.ProduceSync(t.Context(), others...).FirstErr())
+			l.probe.Running = false
+			got := found(preflight.Judge(l.probe.Resurvey(t.Context(), before), l.question), "flink/sink-transactions")
+			if len(got) != 1 || !strings.Contains(got[0].Detail, "has aborted records") {
+				t.Errorf("got %v, want the aborted transaction", got)
+			}
+		})
+	}
+}
+
 func TestTransactionsThatNothingIsKnownOfAreNotProven(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})

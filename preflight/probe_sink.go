@@ -11,6 +11,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread/peek"
 	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
 
@@ -39,11 +40,20 @@ func (p Probe) sinkSurvey(ctx context.Context, s *Surroundings) {
 	}))
 }
 
-// abortedSurvey takes the place of sinkSurvey on a target that does not describe transactions, once the job has stopped.
+// abortedSurvey takes the place of sinkSurvey on a target that does not describe transactions. A search
+// while the job runs leaves only the new records for the one after the stop.
 func (p Probe) abortedSurvey(ctx context.Context, f Facts, s *Surroundings) {
-	setAbsent(&s.abortedProducers)
-	if s.targetSupport.LacksTransactions && !p.Running && len(preparedBy(p.Sinks)) > 0 {
-		s.abortedProducers = fact(probe.AbortedProducers(ctx, p.TargetOptions, topicsOf(f.TargetTails)))
+	setAbsent(&s.aborted)
+	var producers []kafkaread.Producer
+	for _, t := range preparedBy(p.Sinks) {
+		producers = append(producers, kafkaread.Producer{ID: t.ProducerID, Epoch: t.Epoch})
+	}
+	switch {
+	case !s.targetSupport.LacksTransactions || len(producers) == 0:
+	case p.Running:
+		s.abortedBeforeStop, _ = peek.FindAborted(ctx, p.TargetOptions, topicsOf(f.TargetTails), nil, nil) // the next search reports an error
+	default:
+		s.aborted = fact(peek.FindAborted(ctx, p.TargetOptions, topicsOf(f.TargetTails), s.abortedBeforeStop, producers))
 	}
 }
 

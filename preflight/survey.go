@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread/peek"
 	"github.com/flinkmm2/flinkmm2/internal/sample/delivery"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
@@ -124,7 +125,8 @@ type Surroundings struct {
 
 	sourceDenied, targetDenied   deniedOperations
 	sourceSupport, targetSupport kafkaread.Support
-	abortedProducers             offsetmap.Fact[map[probe.Producer]bool] // see abortedSurvey
+	aborted                      offsetmap.Fact[peek.Aborted] // see abortedSurvey
+	abortedBeforeStop            peek.Aborted
 }
 
 // Survey reads everything that [Probe.Observe] does, and also [Facts.Surroundings], which

@@ -39,6 +39,12 @@ func Level(i offsetmap.Isolation) kgo.IsolationLevel {
 	return kgo.ReadUncommitted()
 }
 
+// A Producer is the producer id and the epoch of a record.
+type Producer struct {
+	ID    int64
+	Epoch int16
+}
+
 // Reading configures [Fetcher.Read]. The functions may be nil.
 type Reading struct {
 	Isolation kgo.IsolationLevel
@@ -56,8 +62,8 @@ type Reading struct {
 	// Skipped is told the offset of each transaction marker and aborted record that the read
 	// passes. Any other offset without a record was removed by compaction.
 	Skipped func(offset int64)
-	// Aborted is also told the offset of each aborted record.
-	Aborted func(offset int64)
+	// Aborted is also told the producer of each aborted record.
+	Aborted func(Producer)
 }
 
 // Read passes the readable records at offsets from..to-1 to the function "each", in order,
@@ -79,7 +85,7 @@ func (f *Fetcher) Read(ctx context.Context, tp offsetmap.TopicPartition, from, t
 			r.Skipped(record.Offset)
 		}
 		if r.Aborted != nil && p.kind == abortedRecord {
-			r.Aborted(record.Offset)
+			r.Aborted(Producer{p.batch.ProducerID, p.batch.ProducerEpoch})
 		}
 		return true
 	})

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
@@ -489,33 +488,17 @@ func (u *updater) checkUnlisted(ctx context.Context) (found []offsetmap.Finding)
 	return found
 }
 
-// abortedSample is how many offsets at the end of a partition are searched for aborted records.
-const abortedSample = 1000
-
 // warnOfAborted warns if the connector would copy the aborted records of a new topic.
 func (u *updater) warnOfAborted(ctx context.Context, topics []*service.Topic) {
 	if service.IsolationOf(u.wanted) == offsetmap.ReadCommitted {
 		return
 	}
-	client, err := kafkaread.NewClient(u.Source.Options...)
-	if err != nil {
-		return
-	}
-	defer client.Close()
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	for name, topic := range collect.InOrder(peek.Open(ctx, client, kgo.ReadCommitted(), service.SourceNames(topics)...)) {
-		aborted := false
-		reading := kafkaread.Reading{Bytes: 1 << 20, Aborted: func(int64) { aborted = true }}
-		for _, log := range topic.Logs {
-			if !aborted && log.Err == nil {
-				_, _ = log.Fetch(ctx, max(log.Start, log.End-abortedSample), log.End, reading, func(*kgo.Record) bool { return !aborted }) // it is only a sample
-			}
-		}
-		if aborted {
-			u.warn(ctx, "topic "+name+" has aborted transactions, and the connector reads with read_uncommitted, so it copies their records as ordinary ones: "+
-				"to leave them out, give the topic a connector of its own")
-		}
+	aborted, _ := peek.FindAborted(ctx, u.Source.Options, service.SourceNames(topics), nil, nil) // it is only a sample
+	for _, name := range aborted.Topics() {
+		u.warn(ctx, "topic "+name+" has aborted transactions, and the connector reads with read_uncommitted, so it copies their records as ordinary ones: "+
+			"to leave them out, give the topic a connector of its own")
 	}
 }
 
