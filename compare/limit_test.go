@@ -254,7 +254,7 @@ func TestFollowNoticesARecreatedTopicWithoutTopicIDs(t *testing.T) {
 		if r.Outcome != compare.Proven {
 			return nil
 		}
-		wantLimits(t, r) // an earlier round is not taken on trust
+		wantLimits(t, r) // an earlier round is not an earlier run
 		if proven++; proven == 2 {
 			source.refill(orders(1000, 1200))
 			target.write(orders(1100, 1200))

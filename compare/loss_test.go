@@ -95,6 +95,31 @@ func TestRunTellsLossFromLagOnACleanedTopicWithFewKeys(t *testing.T) {
 	}
 }
 
+func TestRunTakesAReloadAfterTheStoredOffsetForLag(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		first, table := updates("first=1@0"), changed(orders(10, 110), func(_ int, r *kgo.Record) { r.Key = r.Value })
+		source := retaining(t, "cleanup.policy=compact").write(first, table, updates("new=1@5"), table).write(updates("last=1@400"))
+		source.broker.Compact()
+		o := options(source, retaining(t, "cleanup.policy=compact").write(first, table))
+		check(t, o.SetStoredOffsets(map[string]int64{"orders": 100}))
+		run(t, o, compare.NotProven)
+		check(t, o.SetStoredOffsets(map[string]int64{"orders": 201}))
+		run(t, o, compare.Failed)
+	})
+}
+
+func TestRunTellsALostTombstoneFromAnotherProducersValue(t *testing.T) {
+	t.Parallel()
+	for copied, want := range map[string]compare.Outcome{"a=1@1 b=1@4": compare.Failed, "a=1@1 a=@2 a=other@3 b=1@4": compare.NotProven} {
+		inBubble(t, copied, func(t *testing.T) {
+			o := options(retaining(t, compacted).write(updates("a=1@1 a=@2 b=1@4")), retaining(t, compacted).write(updates(copied)))
+			o.OtherWriters = true
+			run(t, o, want)
+		})
+	}
+}
+
 func TestRunTellsALostLatestValueFromAnAlteredOne(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

@@ -103,11 +103,11 @@ func TestAResumedWatchNamesWhatItTrustsAndThatItIgnoresTimestamps(t *testing.T) 
 		}
 	}
 	want()
-	want("30 records taken on trust from an earlier run")
+	want("30 records verified by an earlier run")
 	// An earlier run has met a record without a timestamp, which this one does not read.
 	store.text = strings.Replace(store.text, `"first":`, `"untimed":true,"first":`, 1)
 	for range 2 {
-		want("compared without timestamp", "30 records taken on trust from an earlier run")
+		want("compared without timestamp", "30 records verified by an earlier run")
 	}
 }
 

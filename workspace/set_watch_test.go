@@ -127,7 +127,7 @@ func TestSetWatch_FollowsAMigrationThroughARollbackAndASecondCutover(t *testing.
 	if w.stateFile("orders", "journal.jsonl") != journal || w.stateFile("orders", "proof.json") != proof {
 		t.Error("a round without news has changed the journal or the proof")
 	}
-	if !strings.Contains(strings.Join(later.Proof.Limits(), ""), "taken on trust") || later.Status.Stage != migration.StageProven || len(later.Offsets) != settest.Partitions {
+	if !strings.Contains(strings.Join(later.Proof.Limits(), ""), "verified by an earlier run") || later.Status.Stage != migration.StageProven || len(later.Offsets) != settest.Partitions {
 		t.Errorf("got %+v with the limits %q, want a continued proof, the stage proven and the stored offsets", later, later.Proof.Limits())
 	}
 

@@ -19,16 +19,35 @@ func (r *runner) markAgreements(ctx context.Context, reports []PartitionReport) 
 	defer cancel()
 	var due []int
 	for i, p := range r.parts {
-		switch g := p.latest.decidedBy; {
-		case g == nil:
-		case g.timed && r.Incremental, !g.timed && p.Committed > 0:
+		if p.latest.decidedBy != nil {
 			due = append(due, i)
 		}
 	}
-	parallel.Each(len(due), rereadConcurrency, func(n int) { r.markAgreement(ctx, r.parts[due[n]], &reports[due[n]]) })
+	parallel.Each(len(due), rereadConcurrency, func(n int) {
+		p, report := r.parts[due[n]], &reports[due[n]]
+		p.correctForeign(report)
+		switch timed := p.latest.decidedBy.timed; {
+		case timed && r.Incremental, !timed && p.Committed > 0:
+			r.markAgreement(ctx, p, report)
+		}
+	})
 	if len(due) > 0 {
 		r.reportMarks()
 	}
+}
+
+// correctForeign takes the copies of removed records out of the mark, where the comparison in order has counted them as foreign.
+// Unless the latest values agree, the next run must compare them again. It does so if a compacted target has more offsets than records.
+func (p *partition) correctForeign(report *PartitionReport) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	hidesNothing := report.Outcome.isComplete() || p.target.compacted
+	if p.mark == nil || !hidesNothing || !p.latest.decidedBy.isRead() {
+		return
+	}
+	copies := max(0, p.mark.Foreign-report.Counts.Foreign)
+	p.mark.Foreign -= copies
+	p.mark.Read -= copies
 }
 
 // markAgreement leaves the mark as it is unless it can find the copier's position.
@@ -75,8 +94,10 @@ func (p *partition) duplicatesBefore(m Mark) int64 {
 	switch {
 	case additional < 0, source.hasMarkers: // some source offsets were never copied, so the offsets count too few
 		return min(m.Repeated, max(byOffsets, source.found.repeatedUnique, source.surplus()))
-	case g.target[0].hasMarkers, p.OtherWriters, source.found.Foreign > 0, earlier.Copied == 0: // some target offsets may not hold copies
+	case g.target[0].hasMarkers, p.OtherWriters, source.found.Foreign > 0: // some target offsets may not hold copies
 		return min(m.Repeated, byOffsets)
+	case earlier.Copied == 0: // the first ones may be an earlier copier's
+		return min(max(m.Repeated, source.found.Repeated), byOffsets)
 	}
 	return byOffsets
 }

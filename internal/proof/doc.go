@@ -116,12 +116,11 @@
 // A lost tombstone leaves no trace on the source once it is purged. If delete.retention.ms has
 // passed since C was written, or since the latest values last agreed, both logs are therefore read
 // from their start, and every key with a value on the target must be on the source. That check is
-// impossible with other writers, or once retention has removed the start of the source.
+// impossible with other writers, and for values that precede the copies of all that retention has left on the source.
 //
 // The target can hold copies of records that compaction has since removed from the source, and such
-// a copy can equal a later record. Duplicates are then told from those copies by their number. If
-// the target has exactly one additional record for each offset removed from the source, the copy
-// counts as correct. With any other number, every possible duplicate is counted. Duplicates that
+// a copy can equal a later record. Without timestamps, only the additional target records beyond one for
+// each removed offset therefore count as duplicates. The count can be too low, also because duplicates that
 // the target's cleaner has removed cannot be counted.
 //
 // # Without order

@@ -66,7 +66,7 @@ func FindWithoutRecords(parts []PartitionReport, stored map[offsetmap.TopicParti
 		found = true
 		parts[i].Outcome = PartitionWithoutRecords
 		parts[i].Reason = fmt.Sprintf("Connect stores the source offset %d as copied, and the record at %d is not on the target: "+
-			"a transform drops it, errors.tolerance skips it, or the producer writes elsewhere; %s", at, first, p.Reason)
+			"the offset was moved past it, a transform drops it, errors.tolerance skips it, or the producer writes elsewhere", at, first)
 	}
 	return found
 }

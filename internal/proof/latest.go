@@ -26,6 +26,8 @@ type latestState struct {
 	cleaned       bool // a log lacks offsets that may have held records
 	targetCleaned bool // that log is the target
 	decides       bool // the comparison in order has ended, and the latest values decide
+	// cleanedBeforeMark says that the source lacks records that an earlier run may have compared.
+	cleanedBeforeMark bool
 
 	repeated         int64 // the most duplicates that were counted
 	agreedAdditional int64 // the number of additional target records when the latest values last agreed
@@ -68,10 +70,14 @@ func (p *partition) noteCleaned() {
 
 // hasNoCommonOrder reports whether compaction keeps the Comparer from proving the partition.
 func (p *partition) hasNoCommonOrder() bool {
-	if !p.latest.suffices || !p.latest.cleaned || p.isUnreadable() {
+	if !p.latest.suffices || p.isUnreadable() {
 		return false
 	}
 	c := p.cmp.Counts()
+	if !p.latest.cleaned {
+		mayHaveSkipped := p.latest.cleanedBeforeMark && c.Pending > 0 && c.Foreign > p.From.Foreign
+		return c.Faults() == 0 && mayHaveSkipped && !p.OtherWriters
+	}
 	sequencesDiffer := p.latest.targetCleaned || c.Unprovable > 0 || c.additional() > p.latest.agreedAdditional || p.cmp.HasUnmatched()
 	return c.Faults() == 0 && sequencesDiffer
 }
@@ -91,6 +97,9 @@ func (p *partition) leaveOrder() bool {
 // discardOrderedResult keeps only what compaction cannot have distorted.
 func (p *partition) discardOrderedResult() {
 	r := &p.report
+	if !p.latest.cleaned {
+		p.latest.repeated = p.From.Repeated
+	}
 	r.Outcome = PartitionPending
 	r.Counts = Counts{Source: r.Counts.Copied, Copied: r.Counts.Copied, Repeated: p.latest.repeated}
 	r.Reason, r.Remarks, r.First.Fault = "", "", ""
@@ -195,6 +204,9 @@ func (p *partition) addTo(u *unordered, end offsetmap.NextOffset, measured bound
 	}
 	if g.wholeTarget = p.latest.wholeTarget || g.wholeSource; g.wholeTarget {
 		target.at = 0
+	}
+	if p.From != nil {
+		g.resumed = *p.From
 	}
 	source.trusted = p.latest.trusted
 	for _, m := range []*Mark{p.From, p.mark} {

@@ -128,25 +128,39 @@ func TestALostTombstoneThatTheSourceHasPurgedIsNotProven(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
 	var partitions []Partition
-	for _, topic := range []string{"copied", "lost"} {
-		c.source.create(t, topic, 1, map[string]string{"cleanup.policy": "compact", "delete.retention.ms": "0"})
+	tests := map[string]struct {
+		logStart int64
+		lost     bool
+		want     PartitionOutcome
+	}{
+		"copied":         {want: PartitionProven},
+		"lost":           {lost: true, want: PartitionUnprovable},
+		"trimmed-copied": {logStart: 1, want: PartitionProven},
+		"trimmed-lost":   {logStart: 1, lost: true, want: PartitionUnprovable},
+	}
+	for topic, tt := range tests {
+		c.source.create(t, topic, 1, map[string]string{"cleanup.policy": "compact,delete", "retention.ms": "-1", "delete.retention.ms": "0"})
 		c.target.create(t, topic, 1, compactedTopic)
 		for _, b := range []*brokers{c.source, c.target} {
-			text := "first=1 deleted=1 kept=1 deleted= a=1"
-			if b == c.target && topic == "lost" {
-				text = "first=1 deleted=1 kept=1 a=1"
+			text := "old=1 first=1 deleted=1 kept=1 deleted= a=1"
+			if b == c.target && tt.lost {
+				text = "old=1 first=1 deleted=1 kept=1 a=1"
 			}
 			rs, _ := keyValues(topic, text)
 			for _, r := range rs {
 				b.write(t, r)
 			}
 		}
-		partitions = append(partitions, c.from(topic, 0, 3, 5, 3))
+		if err := c.source.DeleteRecords(topic, 0, tt.logStart); err != nil {
+			t.Fatal(err)
+		}
+		partitions = append(partitions, c.from(topic, 0, 4, 6, 4))
 	}
 	c.source.Compact()
-	r := mustRun(t, c.proof(partitions...))
-	if copied, lost := r.Partitions[0], r.Partitions[1]; !provenByLatestValues(copied) || lost.Outcome != PartitionUnprovable {
-		t.Errorf("want the copied tombstone proven, and the lost one unprovable:\n%+v\n%+v", copied, lost)
+	for _, p := range mustRun(t, c.proof(partitions...)).Partitions {
+		if want := tests[p.Source.Topic].want; p.Outcome != want || want == PartitionProven && !provenByLatestValues(p) {
+			t.Errorf("want %s: %+v", want, p)
+		}
 	}
 }
 

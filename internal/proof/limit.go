@@ -54,7 +54,7 @@ func (l Limit) String() string {
 	case LimitEqualJSON:
 		return "JSON values were compared by content"
 	case LimitLatestValues:
-		return "compared only by the latest value of each key"
+		return "compared only by the latest value of each key, so a key may count as one record"
 	case LimitCompactedTarget:
 		return "the target is compacted and the source is not"
 	case LimitAnyOrder:
@@ -62,7 +62,7 @@ func (l Limit) String() string {
 	case LimitEqualRecords:
 		return "where the source has or had equal records, a duplicate can stand in for a lost record"
 	case LimitResumed:
-		return english.Count(l.Count, "record") + " taken on trust from an earlier run"
+		return english.Count(l.Count, "record") + " verified by an earlier run"
 	case LimitDeletedStart:
 		if l.Detail != "" {
 			return english.Phrase(l.Count, "source offset was", "source offsets were") + " not compared, " + l.Detail

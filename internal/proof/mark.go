@@ -285,7 +285,7 @@ func (m *Mark) Validate(next, targetEnd offsetmap.NextOffset) error {
 	return nil
 }
 
-// Trust notes that the Mark was read from a file. Reports then say how many records they take on trust.
+// Trust notes that the Mark was read from a file. Reports then say how many records an earlier run has verified.
 func (m *Mark) Trust() { m.Trusted = m.compared() }
 
 // compared counts the source records below Source.

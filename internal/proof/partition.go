@@ -229,6 +229,9 @@ func (p *partition) compactedAway(w sideID, from, to int64) {
 	case !p.side(w).compacted, to <= from:
 	case w == targetSide:
 		p.noteTargetCleaned()
+	case p.next < to && to <= p.from:
+		p.latest.cleanedBeforeMark = true
+		p.cmp.Removed(0) // a replay may have copied those records again
 	default:
 		p.noteSourceRemoved(to - max(from, p.from))
 	}

@@ -127,9 +127,7 @@ func (p *partition) resume(m *Mark) {
 	if p.LatestAgreed {
 		p.latest.agreedAdditional = m.Repeated + m.Foreign
 	}
-	// Compaction may also have removed records since the earlier run.
 	if expiredUntimed := m.Expired > 0 && p.timestamps == Stamped; p.source.compacted || expiredUntimed {
-		p.cmp.Removed(0)
 		p.noteSourceRemoved(m.Source - p.next - m.compared())
 	}
 }

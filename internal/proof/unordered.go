@@ -111,6 +111,9 @@ type groupState struct {
 	began       time.Time
 	replayed    bool // the target has duplicates of records that the source does not have
 
+	// resumed is the mark of an earlier run, or zero. That run has classified the target's records before it.
+	resumed Mark
+
 	// These end an aligned group early, so that it is compared again with other settings.
 	metUntimed, needsWholeTarget bool
 
@@ -456,8 +459,9 @@ func (g *groupState) reports() (parts []PartitionReport) {
 		}
 		p.Counts.Target = records[l]
 		p.Counts.Repeated = l.duplicates()
+		p.Counts.Foreign += g.resumed.Foreign
 		if g.beginsWithCopier && !l.wasCleaned() {
-			p.Counts.Foreign = max(f.Foreign, f.unmatched) // records instead of keys
+			p.Counts.Foreign = max(p.Counts.Foreign, f.unmatched) // records instead of keys
 		}
 		if g.beginsWithCopier {
 			p.First = f.first
@@ -471,28 +475,40 @@ func (g *groupState) reports() (parts []PartitionReport) {
 }
 
 // duplicates tells the duplicates of a source partition from copies of the records that compaction
-// has removed from it. Content cannot tell them apart, so their number decides: a faultless copy has
-// at most one for each removed offset, and exactly one unless it was cleaned too or lagged. With any
-// other number, every further copy of a remaining record counts, except where it shows nothing.
+// has removed from it. A faultless copy has at most one of those for each removed offset. Without timestamps,
+// they often equal a remaining record, so only the records beyond that number count.
 func (l *logState) duplicates() int64 {
 	f, g := &l.found, l.group
 	surplus := l.surplus()
+	surplusIsCopiers := g.beginsWithCopier && !g.otherWriters
 	switch {
-	case !l.wasCleaned() || !g.keepsOrder() || g.otherWriters:
+	case !l.wasCleaned():
 		return f.Repeated
-	case surplus == 0:
+	case !g.timed && surplusIsCopiers:
+		return max(0, surplus, l.surplusAfterSingle())
+	case !g.timed:
+		return max(0, surplus-f.unmatched)
+	case surplus == 0 && g.keepsOrder() && !g.otherWriters:
 		return 0
-	case !g.beginsWithCopier:
-		return f.Repeated
-	case !g.timed && l.peer.wasCleaned():
-		return max(0, surplus)
+	case surplusIsCopiers:
+		return max(f.Repeated, surplus)
 	}
-	return max(f.Repeated, surplus)
+	return f.Repeated
 }
 
 // surplus counts the additional target records that no removed source offset explains. It can be negative.
 func (l *logState) surplus() int64 {
 	return l.found.Repeated + l.found.unmatched - l.removed - l.expired
+}
+
+// surplusAfterSingle counts duplicates by the offsets after a record with exactly one copy. Unlike
+// surplus, it is not lowered by earlier records that were removed before the copier read them.
+func (l *logState) surplusAfterSingle() int64 {
+	f, target := &l.found, l.peer
+	if !f.single.exists || f.Pending > 0 || target.hasMarkers {
+		return 0
+	}
+	return min(f.Repeated, (target.at-f.single.target.offset)-(l.at-f.single.source.offset))
 }
 
 // outcome judges a source partition, by the first case that applies. The error is that of its whole group.

@@ -12,15 +12,16 @@ import (
 // findings is what one pass over the entries found for a partition.
 type findings struct {
 	Counts
-	arrived           int64                // records below the end that have a copy; unlike keys, they show all progress
-	orphans           int64                // keys with a value on the target and no record on the source
-	ambiguous         bool                 // a key, or a record that lacks a copy, is also in another partition
-	witnesses         []witness            // the highest source offsets, in descending order
-	waits             offsetmap.NextOffset // the lowest pending offset, if any
-	awaited           offsetmap.NextOffset // the same, but only of records whose copy would be sure to be seen
-	purged            offsetmap.NextOffset // the same, of tombstones whose copy compaction may have removed
-	first             First                // the lowest source record that has a copy, if any
-	last              lastCopy
+	arrived           int64                  // records below the end that have a copy; unlike keys, they show all progress
+	orphans           int64                  // keys with a value on the target and no record on the source
+	ambiguous         bool                   // a key, or a record that lacks a copy, is also in another partition
+	witnesses         []witness              // the highest source offsets, in descending order
+	waits             offsetmap.NextOffset   // the lowest pending offset, if any
+	awaited           offsetmap.NextOffset   // the same, but only of records whose copy would be sure to be seen
+	purged            offsetmap.NextOffset   // the same, of tombstones whose copy compaction may have removed
+	first             First                  // the lowest source record that has a copy, if any
+	last              recordPair             // the highest required source record that has a copy and equals no other
+	single            recordPair             // the lowest source record after a gap that has exactly one copy and equals no other
 	additionalBelow   int64                  // follows the last target record that is a duplicate, or has no original
 	repeatedUnique    int64                  // further copies of source records that equal no other
 	unmatched         int64                  // target records that equal no source record
@@ -39,10 +40,12 @@ type findings struct {
 
 	trimmedBelow int64 // see [PartitionReport.TrimmedBelow]
 	orphansBelow int64 // follows the last target record of an orphan, even of one that [Options.Expired] excuses
+	// firstEarlierCopy is the lowest target offset with the value of a key that both sides have before their spans.
+	firstEarlierCopy offsetmap.NextOffset
 }
 
-// lastCopy is the highest required source record that has a copy and equals no other, with its last copy.
-type lastCopy struct {
+// recordPair is a source record and its last copy.
+type recordPair struct {
 	source, target entry
 	exists         bool
 }
@@ -95,6 +98,8 @@ type match struct {
 	earlier int64
 	// hasEarlierValue says that the target's latest record of the key before its span has a value.
 	hasEarlierValue bool
+	earlierValueAt  int64 // the offset of that record
+	newestIsCopied  bool  // the target has a record of the key that equals newest
 }
 
 type matchID struct {
@@ -190,6 +195,7 @@ func (m matching) collect(x *match, e entry) {
 	switch {
 	case l.side == targetSide && e.offset < l.from:
 		x.hasEarlierValue = !e.tombstone
+		x.earlierValueAt = e.offset
 		return
 	case l.side == targetSide:
 		x.target.add(e)
@@ -215,10 +221,10 @@ func (m matching) classify(x *match, e entry) {
 	l, f := m.logs[e.log], &m.found[e.log]
 	switch {
 	case e.offset < l.from:
+	case l.side == targetSide && e.key == null:
+		m.noteRetained(x, e)
 	case l.side == targetSide:
-		if e.key == null {
-			m.noteRetained(x, e)
-		}
+		x.newestIsCopied = x.newestIsCopied || e.sum == x.newest.sum
 	case e.key != null && e.offset >= l.end:
 		x.updated = x.updated || x.agrees(e)
 	case e.key != null:
@@ -274,7 +280,7 @@ func (m matching) concludeDigest(x *match) {
 		f.unmatched += x.target.n
 		f.additionalBelow = max(f.additionalBelow, t.offset+1)
 		f.replayed = f.replayed || x.target.n > 1
-		if !t.superseded {
+		if !t.superseded && t.offset >= x.group.resumed.Target {
 			f.addForeign(t, x.target.n)
 		}
 		return
@@ -284,7 +290,11 @@ func (m matching) concludeDigest(x *match) {
 		f.first = First{Source: nextOffset(x.first), Target: nextOffset(t.offset)}
 	}
 	if isHigher := !f.last.exists || s.offset > f.last.source.offset; isHigher && x.required == 1 && x.source.n == 1 {
-		f.last = lastCopy{source: s, target: t, exists: true}
+		f.last = recordPair{source: s, target: t, exists: true}
+	}
+	isSingle := x.source.n == 1 && x.target.n == 1 && s.offset > m.logs[s.log].firstRemoved
+	if isLower := !f.single.exists || s.offset < f.single.source.offset; isLower && isSingle {
+		f.single = recordPair{source: s, target: t, exists: true}
 	}
 	f.Later += max(0, min(x.target.n, x.source.n)-x.required)
 	if surplus := x.target.n - x.source.n - x.earlier; surplus > 0 {
@@ -309,6 +319,9 @@ func (m matching) isEarly(e entry) bool {
 
 // concludeKey compares the latest records of a key, by the first case that applies.
 func (m matching) concludeKey(x *match) {
+	if x.earlier > 0 && x.hasEarlierValue {
+		lower(&m.found[x.group.source[0].index].firstEarlierCopy, x.earlierValueAt)
+	}
 	if x.required == 0 {
 		m.concludeUnrequiredKey(x)
 		return
@@ -325,7 +338,7 @@ func (m matching) concludeKey(x *match) {
 	case x.target.n > 0:
 		absent.instead = &t
 		absent.replaced = !x.outdated && t.time >= s.time // untimed records have equal times
-		absent.excused = g.otherWriters
+		absent.excused = g.otherWriters && x.mayBeOverwritten()
 		m.classifyAbsent(absent)
 	case s.offset < m.logs[s.log].trusted && g.target.any((*logState).hasExpired):
 		f.Copied++
@@ -338,6 +351,22 @@ func (m matching) concludeKey(x *match) {
 	}
 }
 
+// mayBeOverwritten reports whether the target's latest record of a key can be one that another producer has written after the required copy.
+func (x *match) mayBeOverwritten() bool {
+	g := x.group
+	isEarlierCopy := x.outdated && g.timed
+	precedesCopy := x.target.last.offset < g.resumed.Target && x.newest.offset >= g.resumed.Source
+	switch {
+	case precedesCopy:
+		return false
+	case x.newestIsCopied:
+		return true
+	case isEarlierCopy:
+		return false
+	}
+	return g.target.any((*logState).wasCleaned) || g.target.any((*logState).hasExpired)
+}
+
 // concludeUnrequiredKey judges a key that the source's span does not have. A value on the target is
 // another writer's, or the source has deleted the key and the tombstone is lost.
 func (m matching) concludeUnrequiredKey(x *match) {
@@ -347,12 +376,20 @@ func (m matching) concludeUnrequiredKey(x *match) {
 	switch {
 	case onlyBeforeTargetSpan && g.wholeSource:
 		// Unless retention explains it, the source has deleted a key from before the spans.
-		if l := g.source[0]; l.wasCleaned() && !l.trimmed {
-			m.found[l.index].orphans++
+		l := g.source[0]
+		switch f := &m.found[l.index]; {
+		case !l.wasCleaned():
+		case l.trimmed:
+			f.orphansBelow = max(f.orphansBelow, x.earlierValueAt+1)
+		default:
+			f.orphans++
 		}
 	case x.target.n > 0 && !x.updated && !isDeleted:
 		f := m.findingsOfPeer(t)
-		f.addForeign(t, 1)
+		mayBeCopyOfRemoved := g.beginsWithCopier && x.source.n > 0 && g.source[0].wasCleaned()
+		if t.offset >= g.resumed.Target && !mayBeCopyOfRemoved {
+			f.addForeign(t, 1)
+		}
 		originalWasInSpan := g.timed && m.Since != 0 && t.time >= m.Since
 		if !g.mayLoseTombstones(originalWasInSpan) {
 			return
@@ -370,7 +407,13 @@ func (m matching) concludeUnrequiredKey(x *match) {
 // between the log start and that record, and only those can have a lost tombstone.
 func (l *logState) judgeOrphansByOffset() {
 	f := &l.found
-	if l.side != sourceSide || !l.group.keepsOrder() || l.group.beginsWithCopier || f.orphansBelow == 0 {
+	if l.side != sourceSide || !l.group.keepsOrder() || f.orphansBelow == 0 {
+		return
+	}
+	if l.group.beginsWithCopier {
+		if first, exists := f.firstEarlierCopy.Value(); exists && f.orphansBelow > first {
+			f.orphans = max(f.orphans, 1)
+		}
 		return
 	}
 	hasDeletedStart := l.topic.Deletes && l.trimmed && !l.skipsStart
@@ -474,7 +517,8 @@ func (m matching) copierHasPassed(s entry, instead *entry) bool {
 	if !l.group.mayFindFaults {
 		return false
 	}
-	if m.final && l.found.arrived > 0 && s.offset < m.Handled[l.TopicPartition] {
+	handled, isStored := m.Handled[l.TopicPartition]
+	if m.final && l.found.arrived > 0 && s.offset < handled {
 		return true
 	}
 	// A false witness is the copy of an equal record that compaction has removed from before s,
@@ -484,7 +528,10 @@ func (m matching) copierHasPassed(s entry, instead *entry) bool {
 	if l.wasCleaned() && s.offset > l.firstRemoved {
 		need += l.removed
 	}
+	// Timestamps make a false witness unlikely, but a producer can send many records again with their old ones.
+	mayLag := isStored && s.offset >= handled
 	switch g := l.group; {
+	case g.timed && mayLag:
 	case g.timed:
 		need = min(need, maxWitnesses)
 	case g.otherWriters:
@@ -507,7 +554,7 @@ func (m matching) copierHasPassed(s entry, instead *entry) bool {
 		if w.offset <= s.offset || !follows(w.copied) {
 			continue
 		}
-		if w.dated && !s.backdated && l.group.keepsOrder() {
+		if w.dated && !s.backdated && !mayLag && l.group.keepsOrder() {
 			need = min(need, datedWitnesses)
 		}
 		if found++; found >= need {

@@ -121,6 +121,10 @@ func (p *pass) withVerdict(t *service.Topic, r proof.PartitionReport) proof.Part
 	hasEarlyCopies := r.Counts.Early > 0
 	switch {
 	case verdict == ledger.Damaged && IsFault(r) && r.SourceExpired == 0 && !at.Finding.Truncated: // the report has the fault's details
+		if r.Outcome == proof.PartitionWithoutRecords {
+			r.Counts.Missing = min(r.Counts.Pending, at.Finding.Missing)
+			r.Counts.Pending -= r.Counts.Missing
+		}
 	case verdict == ledger.Damaged:
 		r = lastReport(t, partition)
 	case !isSettled(r) && !IsFault(r), p.o.Strict && r.Outcome == proof.PartitionUnprovable && verdict != ledger.Proven: // the report says why it is not proven

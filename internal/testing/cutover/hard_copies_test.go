@@ -78,7 +78,7 @@ func recreatedWithoutTopicIDs(p *pair) {
 	p.compare(tp.Topic, resume).exits(proven)
 	p.send(p.source, tp, log[900:1000])
 	p.send(p.target, tp, log[900:1000])
-	p.compare(tp.Topic, resume).exits(proven).says("1000 copied", "900 records taken on trust")
+	p.compare(tp.Topic, resume).exits(proven).says("1000 copied", "900 records verified by an earlier run")
 
 	_, err := p.admin.source.DeleteTopic(ctx, tp.Topic)
 	must(p.t, err, p.until(ctx, func() (bool, error) {
