@@ -63,12 +63,12 @@ func (r *round) hasCopyOfAborted(ctx context.Context, p *Partition, offset int64
 	committed.end = max(committed.end, offset+1)
 	all := committed
 	all.reading.Isolation = kgo.ReadUncommitted()
-	records, _ := all.first(ctx, offset, 1) // the source may have deleted it
-	if len(records) == 0 || records[0].offset != offset {
+	record, exists := all.at(ctx, offset)
+	if !exists {
 		return false
 	}
-	copies := r.reader(r.target, r.targetsOf(p)[0], p).find(ctx, records[0])
-	return len(copies) > 0 && len(copies) > len(committed.find(ctx, records[0]))
+	copies := r.reader(r.target, r.targetsOf(p)[0], p).find(ctx, record)
+	return len(copies) > 0 && len(copies) > len(committed.find(ctx, record))
 }
 
 // findAborted names a topic whose aborted records the copier has made ordinary ones. The source's

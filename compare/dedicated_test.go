@@ -63,7 +63,7 @@ func TestAbortedRecordsOnTheTargetAreRecognizedWithoutAConnector(t *testing.T) {
 
 func TestATargetMayBeginWithTheCopyOfAnAbortedRecord(t *testing.T) {
 	t.Parallel()
-	const bySize = "retention.bytes=1000000"
+	const bySize = "retention.bytes=300"
 	source := start(t, 1, bySize).write(orders(0, 10)).transact(kgo.TryAbort, orders(10, 15)).write(orders(15, 30))
 	target := start(t, 1, bySize).write(orders(0, 30))
 	target.expire(12)

@@ -46,7 +46,7 @@
 //
 //   - The records are older than the target's retention.ms. If the copies have timestamps of their
 //     own, their age is estimated from the target's first record.
-//   - The target has a retention.bytes. Whether it has reached that size is not checked.
+//   - The target has a retention.bytes, and holds at least half of that size or is compacted.
 //   - Neither side has a retention and the source was purged, so the target may have been purged too.
 //
 // Only the first reason applies to an empty target, and only if the copies keep their timestamps.

@@ -120,6 +120,21 @@ func TestSinceFindsRecordsWithOldTimestampsThatWereNotCopied(t *testing.T) {
 	}
 }
 
+func TestSinceFindsACopierThatStoppedBeforeTheSourcesFirstRecord(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		log := aged()
+		source := retaining(t).write(log)
+		source.expire(60)
+		o := options(source, retaining(t).write(log[:50]))
+		o.Since = time.Now()
+		check(t, o.SetStoredOffsets(map[string]int64{"orders": 49}))
+		if r := run(t, o, compare.NotProven); r.Pending != 40 {
+			t.Errorf("%+v, want 40 pending records", r.Counts)
+		}
+	})
+}
+
 func TestFirstRecordsThatWereNotExcusedAreRemembered(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -158,7 +173,7 @@ func TestKeysThatLackedACopyAreComparedAgainAlthoughTheyAreOlderThanSince(t *tes
 func TestOffsetsBeforeTheMarkExcuseNoLaterRecord(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		const bySize = "retention.bytes=1000000"
+		const bySize = "retention.bytes=300"
 		log := recent(0, 200)
 		source, target := retaining(t, bySize).transact(kgo.TryCommit, log[:100]), retaining(t, bySize).write(log[:100])
 		o := resumable(t, source, target)

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -217,4 +218,35 @@ func TestALaggingCopyOfACycleDoesNotFail(t *testing.T) {
 	trimmed := start(t, 1).write(cycle[:250])
 	trimmed.expire(130)
 	run(t, options(start(t, 1).write(cycle), trimmed), compare.NotProven)
+}
+
+func TestTheCopyOfAnExpiredSnapshotSaysNothingOfTheNextOne(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		earlier   []kgo.Record
+		byContent compare.Outcome
+	}{
+		"the same rows": {orders(0, 100), compare.Proven},
+		"a new row":     {without(80, 81)(orders(0, 100)), compare.Failed},
+	} {
+		inBubble(t, name, func(t *testing.T) {
+			published := func(age time.Duration) copier {
+				return each(func(_ int, r *kgo.Record) { r.Timestamp = time.Now().Add(-age) })
+			}
+			yesterday, today := published(24*time.Hour)(tt.earlier), published(time.Hour)(orders(0, 100))
+			source, target := retaining(t).write(yesterday, today), retaining(t, "message.timestamp.type=LogAppendTime").write(yesterday)
+			source.expire(int64(len(yesterday)))
+			o := resumable(t, source, target)
+			if r := run(t, o, compare.NotProven); r.Pending != 100 || !strings.Contains(r.Partitions[0].Reason, "before their originals") {
+				t.Errorf("%+v, want 100 pending records, and the times as the reason", r.Partitions)
+			}
+
+			untimed := options(source, target)
+			untimed.Ignore = compare.IgnoreTimestamp
+			run(t, untimed, tt.byContent)
+
+			target.write(today)
+			run(t, o, compare.Proven)
+		})
+	}
 }

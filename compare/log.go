@@ -21,7 +21,7 @@ const (
 )
 
 // A logReader reads a few records of a partition, outside the engine. What it finds only decides where a
-// comparison begins, or explains its result.
+// comparison begins, or explains or withdraws its result.
 type logReader struct {
 	offsetmap.TopicPartition
 	start, end int64
@@ -64,6 +64,30 @@ func (l logReader) first(ctx context.Context, from int64, n int) (records []dige
 		return len(records) < n
 	})
 	return records, err
+}
+
+// at returns the record at an offset, if the log still has it and can be read.
+func (l logReader) at(ctx context.Context, offset int64) (_ digest, found bool) {
+	records, _ := l.first(ctx, offset, 1)
+	if len(records) == 0 {
+		return digest{}, false
+	}
+	return records[0], records[0].offset == offset
+}
+
+// mayHold reports whether the log can have so many bytes. It reads on only while the part that it has read suggests fewer.
+func (l logReader) mayHold(ctx context.Context, bytes int64) (bool, error) {
+	var fetched, read int64
+	isLarge := false
+	l.reading.Fetched = func(n int) {
+		isLarge = read > 0 && fetched/read*(l.end-l.start) >= bytes
+		fetched += int64(n)
+	}
+	err := l.scan(ctx, l.start, func(r digest) bool {
+		read = r.offset + 1 - l.start
+		return !isLarge
+	})
+	return isLarge || fetched >= bytes, err
 }
 
 // last returns the last record, if it is near the end and can be read.

@@ -174,6 +174,15 @@ func (r *round) excusedPrefix(ctx context.Context, p *Partition) (none prefix, e
 		p.unexcused = "it has deleted fewer offsets than that"
 	case isEmpty || r.targetCanDelete(p, skipped, head[0]):
 		return skipped, nil
+	case settings.RetentionBytes > 0:
+		isFull, err := r.targetMayBeFull(ctx, p)
+		if err != nil {
+			return none, err
+		}
+		if isFull {
+			return skipped, nil
+		}
+		p.unexcused = "it is far below its retention.bytes, and its retention.ms does not explain that"
 	case source.timestamps == proof.Stamped && settings.Retention > 0:
 		p.unexcused = "the copies have timestamps of their own, so their age is not known"
 	default:
@@ -264,12 +273,27 @@ func prefixBelow(ctx context.Context, p *Partition, source logReader) (skipped p
 	return skipped, err
 }
 
-// targetCanDelete reports whether the target's settings explain why it lacks the copies of a prefix, and begins with firstCopy.
+// targetMayBeFull reports whether retention.bytes can have trimmed the target. Kafka leaves at least that many bytes,
+// unless it also compacts them. Half of them suffice here, because the size is an estimate.
+func (r *round) targetMayBeFull(ctx context.Context, p *Partition) (bool, error) {
+	settings := r.target.engine.Topics[p.TargetTopic]
+	if settings.Compacted {
+		return true, nil
+	}
+	for _, tp := range r.targetsOf(p) {
+		if isFull, err := r.reader(r.target, tp, p).mayHold(ctx, settings.RetentionBytes/2); isFull || err != nil {
+			return isFull, err
+		}
+	}
+	return false, nil
+}
+
+// targetCanDelete reports whether retention.ms or a purge explains why the target lacks the copies of a prefix, and begins with firstCopy.
 func (r *round) targetCanDelete(p *Partition, skipped prefix, firstCopy digest) bool {
 	source, target := r.source.engine.Topics[p.Topic], r.target.engine.Topics[p.TargetTopic]
 	hasNoRetention := source.Retention == 0 && source.RetentionBytes == 0 && target.Retention == 0
 	isPurged := hasNoRetention && source.Deletes && r.source.logs[p.source()].start > 0
-	if target.RetentionBytes > 0 || isPurged {
+	if isPurged {
 		return true
 	}
 	below := horizon(target)

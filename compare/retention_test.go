@@ -67,7 +67,7 @@ func inBubble(t *testing.T, name string, test func(*testing.T)) {
 
 func TestFirstRecordsNeedNoCopyIfTheTargetCanHaveDeletedThem(t *testing.T) {
 	t.Parallel()
-	const bySize = "retention.bytes=1000000"
+	const bySize = "retention.bytes=300"
 	reloaded := each(func(i int, r *kgo.Record) {
 		r.Timestamp = time.Now().Add(time.Duration(i)*time.Millisecond - 72*time.Hour)
 	})
@@ -173,6 +173,23 @@ func TestFirstRecordsNeedNoCopyIfTheTargetCanHaveDeletedThem(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+func TestRetentionBytesExcusesNothingOnASmallTarget(t *testing.T) {
+	t.Parallel()
+	for limit, want := range map[string]compare.Outcome{"50000": compare.Proven, "1000000": compare.NotProven} {
+		inBubble(t, limit, func(t *testing.T) {
+			log, target := recent(0, 4000), retaining(t, "retention.bytes="+limit)
+			for batch := range slices.Chunk(log, 200) {
+				target.write(batch)
+			}
+			target.expire(30)
+			p := run(t, options(retaining(t).write(log), target), want).Partitions[0]
+			if want == compare.NotProven && !strings.Contains(p.Reason, "far below its retention.bytes") {
+				t.Errorf("the reason %q does not name the setting", p.Reason)
+			}
+		})
 	}
 }
 

@@ -437,6 +437,7 @@ func (r *round) compareInOrder(ctx context.Context, due []*Partition) error {
 	}
 	found, err := proof.Run(ctx, o)
 	r.take(found)
+	parallel.Each(len(due), logsAtOnce, func(i int) { r.doubtEarlyCopies(ctx, due[i]) })
 	for _, p := range found.Partitions {
 		result := r.results[p.Source]
 		result.TargetFrom = p.Start.Target

@@ -15,34 +15,43 @@ import (
 
 // includeUncopied looks at the partitions that have no record since [Options.Since]. A timestamp does not tell when
 // a record was written. So if the target ends with the copy of an earlier record than the last, the comparison begins there.
+// If the source does not have that record, it begins after the connector's stored offset.
 func (r *round) includeUncopied(ctx context.Context) {
 	if r.Since.IsZero() || r.Ignore&IgnorePartition != 0 {
 		return
 	}
 	partitions := r.report.Partitions
-	lastCopied := make([][]int64, len(partitions))
-	parallel.Each(len(partitions), logsAtOnce, func(i int) {
-		p := &partitions[i]
-		if log := r.source.logs[p.source()]; log.from < log.end || log.start == log.end {
-			return
-		}
-		source, target := r.reader(r.source, p.source(), p), r.reader(r.target, r.targetsOf(p)[0], p)
-		lastCopy, exists := target.last(ctx)
-		if !exists {
-			return
-		}
-		if last, exists := source.last(ctx); !exists || last.sum != lastCopy.sum {
-			lastCopied[i] = source.find(ctx, lastCopy)
-		}
-	})
-	for i, offsets := range lastCopied {
-		if len(offsets) > 0 {
-			tp := partitions[i].source()
-			log := r.source.logs[tp]
-			log.from = offsets[len(offsets)-1]
+	starts := make([]int64, len(partitions))
+	parallel.Each(len(partitions), logsAtOnce, func(i int) { starts[i] = r.startOfUncopied(ctx, &partitions[i]) })
+	for i, start := range starts {
+		tp := partitions[i].source()
+		if log := r.source.logs[tp]; start < log.from {
+			log.from = start
 			r.source.logs[tp] = log
 		}
 	}
+}
+
+// startOfUncopied returns the source offset at which the comparison of a partition begins.
+func (r *round) startOfUncopied(ctx context.Context, p *Partition) int64 {
+	log := r.source.logs[p.source()]
+	if log.from < log.end || log.start == log.end {
+		return log.from
+	}
+	source, target := r.reader(r.source, p.source(), p), r.reader(r.target, r.targetsOf(p)[0], p)
+	last, hasLast := source.last(ctx)
+	if lastCopy, exists := target.last(ctx); exists {
+		if hasLast && last.sum == lastCopy.sum {
+			return log.from
+		}
+		if offsets := source.find(ctx, lastCopy); len(offsets) > 0 {
+			return offsets[len(offsets)-1]
+		}
+	}
+	if handled, isStored := r.handled[p.source()]; isStored && hasLast && handled <= last.offset {
+		return max(log.start, handled)
+	}
+	return log.from
 }
 
 // findStall says that nothing is being copied, if the target lacks the last records, and none of its partitions

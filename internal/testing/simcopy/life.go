@@ -21,7 +21,7 @@ const (
 
 var retentionSettings = map[Retention]map[string]string{
 	ByTime:  {"retention.ms": "86400000"},
-	BySize:  {"retention.ms": "-1", "retention.bytes": "1000000"},
+	BySize:  {"retention.ms": "-1", "retention.bytes": "60"}, // less than a batch, which a log always keeps
 	ByPurge: {"retention.ms": "-1"},
 }
 
