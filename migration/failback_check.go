@@ -129,6 +129,9 @@ func (f *failback) perform(ctx context.Context, intent journal.Entry, nothing st
 		f.m.hold(ctx, f.plan, statetopic.Returned, false) // first, so that no kill leaves a rollback that can still be canceled
 		return do(ctx)
 	})
+	if err == nil && f.to.Restores() { // other directories may name the savepoint only once it is complete
+		f.m.hold(ctx, f.plan, statetopic.Returned, false)
+	}
 	switch {
 	case errors.Is(err, ErrConflict):
 		return fmt.Errorf("%w, %s: %w", ErrDrift, nothing, err)

@@ -147,7 +147,7 @@ func (f *failback) toSavepoint(ctx context.Context, r SavepointFailback) (*Rewri
 	}
 	dir := absoluteDirectory(r.To)
 	if !f.last.earlier.Sent || p.Check(ctx, dir) != nil {
-		err = f.perform(ctx, journal.Entry{Detail: "into " + dir + "; "}, "no savepoint was completed", func(ctx context.Context) (err error) {
+		err = f.perform(ctx, journal.Entry{Location: dir, Detail: "into " + dir + "; "}, "no savepoint was completed", func(ctx context.Context) (err error) {
 			if r.Write != nil {
 				err = r.Write(ctx, p)
 			} else {

@@ -173,6 +173,9 @@ func (m *Migration) cutoverOf(plan *offsetmap.Plan, past *history.View) *service
 	case h.RolledBack && h.Undone != nil:
 		c.Phase, c.ChangedAt = statetopic.Rollback, h.Undone.At
 	}
+	if c.Phase.IsRolledBack() {
+		addRollback(&c.Record, plan, past)
+	}
 	return c
 }
 

@@ -132,6 +132,8 @@ func (s *Status) setCopying(now *judge.Status) {
 		s.NotCopyingSince = nil
 	case now.Problems.Has(judge.Halted, judge.Deleted): // it is not known since when
 		s.NotCopyingSince = new(s.At)
+	case now.Record.Phase.IsRolledBack():
+		s.NotCopyingSince = new(offsetmap.At(cmp.Or(now.JobEndedAt, now.Record.IdleSince, now.Record.ChangedAt)))
 	case !now.Managed:
 		s.NotCopyingSince = cmp.Or(s.NotCopyingSince, new(offsetmap.At(now.Record.ChangedAt)))
 	}

@@ -265,12 +265,8 @@ func (r *statusReading) statusOfPlan(facts stage.Facts) *Status {
 	case now == nil:
 	case now.Record.Phase == "" && !now.Exists && m.service.Start != "":
 		s.UpdatePending = m.service.State != string(statetopic.Absent)
-	case now.Record.Origin != "" && (now.Record.Phase == statetopic.Rollback || now.Record.Phase == statetopic.Returned) && !r.past.StopIsNew:
-		s.setCopying(now)
-		s.Why = append(s.Why, now.Why[1:]...)
-		if now.CancelsRollback() && m.hasStateTopic() {
-			s.Next = NextStep(now.Next)
-		}
+	case now.Record.Phase.IsRolledBack() && !r.past.StopIsNew:
+		r.addRollbackVerdict(s)
 	}
 	for _, p := range cmp.Or(now, new(judge.Status)).Problems {
 		if p.Kind == judge.LeftBehind {

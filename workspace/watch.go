@@ -62,7 +62,7 @@ type WatchOptions struct {
 // [migration.Disruption]. Otherwise it is the verdict of [migration.Migration.Watch], and
 // the proof says what was found. The proof is nil if nothing was compared, or if the plan was replaced meanwhile.
 // Both results are nil for a connector that is stopped or deleted on purpose, or whose connector.verify is false,
-// unless its status has a problem.
+// unless its status has a problem. After a rollback, the error wraps [migration.ErrNoProgress] until the old job runs.
 func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof, error) {
 	if err := o.check(); err != nil {
 		return nil, err
@@ -80,8 +80,8 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 	}
 	proof, verdict := o.run(ctx, s, plan)
 	if plan == nil && errors.Is(verdict, outcome.ErrNotInService) {
-		if status, err := w.Status(ctx); err == nil && errors.Is(status.Err(), migration.ErrNoProgress) { // no job runs after a rollback
-			return nil, hint.Next(status.Err(), "{run:status}")
+		if err := w.checkSomethingCopies(ctx); err != nil {
+			return nil, err
 		}
 		_, verdict = w.Plan()
 		return nil, hint.Next(verdict, "{run:status}")
@@ -93,6 +93,9 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 		return proof, verdict
 	}
 	verdict = s.KeepVerdict(shardFile(statedir.Proof, o.Shard), proof, verdict)
+	if verdict == nil && proof.RolledBack && o.Follow == nil {
+		return proof, w.checkSomethingCopies(ctx)
+	}
 	status := migration.ExitStatus(verdict)
 	incomplete := status == migration.ExitNotProven || status == migration.ExitNoProgress
 	if incomplete && proof.RolledBack {
@@ -103,6 +106,18 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 		verdict = hint.Next(verdict, "{run:update --dry-run --repair}, to copy again what the target lacks")
 	}
 	return proof, verdict
+}
+
+// checkSomethingCopies returns the error of the status, with its next step, if nothing has taken the place of a stopped connector.
+func (w *Workspace) checkSomethingCopies(ctx context.Context) error {
+	status, err := w.Status(ctx)
+	if err != nil {
+		return err
+	}
+	if err := status.Err(); errors.Is(err, migration.ErrNoProgress) || errors.Is(err, migration.ErrDisrupted) {
+		return err
+	}
+	return nil
 }
 
 func (o WatchOptions) check() error {

@@ -25,10 +25,25 @@ const (
 // HasCopies reports whether a sample shows copies after the given positions, which are by partition.
 // Only read_uncommitted shows an exactly-once job before its checkpoint, but it also shows the connector's aborted records.
 func (s *Snapshot) HasCopies(ctx context.Context, t *Topic, from map[int32]statetopic.Position, ofTarget offsetmap.Isolation) (bool, error) {
+	copied, err := s.CopiedRecords(ctx, t, from, ofTarget)
+	return len(copied) > 0, err
+}
+
+// CopiedRecords returns the source records whose copies [Snapshot.HasCopies] finds.
+func (s *Snapshot) CopiedRecords(ctx context.Context, t *Topic, from map[int32]statetopic.Position, ofTarget offsetmap.Isolation) (copied []*sample.Record, _ error) {
 	originals, targets, err := s.Sample(ctx, t, from, ofTarget)
-	hasExactCopy := slices.ContainsFunc(originals, sample.NewIndex(targets, sample.Timestamp|sample.Key).Has)
-	loose, consecutive := sample.LooseCopies(originals, targets)
-	return hasExactCopy || 2*len(consecutive) > len(loose), err
+	exact := sample.NewIndex(targets, sample.Timestamp|sample.Key)
+	for _, r := range originals {
+		if exact.Has(r) {
+			copied = append(copied, r)
+		}
+	}
+	if loose, consecutive := sample.LooseCopies(originals, targets); 2*len(consecutive) > len(loose) {
+		for _, pair := range consecutive {
+			copied = append(copied, pair.Original)
+		}
+	}
+	return copied, err
 }
 
 // Sample samples a topic and its target after the given positions, which may be nil.

@@ -65,6 +65,9 @@ func (s *Snapshot) withCutover(saved *statetopic.Record) statetopic.Record {
 		return known
 	}
 	r := *saved
+	if known.Origin == r.Origin && known.Phase.IsRolledBack() && r.Phase.IsRolledBack() {
+		r = withRollback(r, known)
+	}
 	wasAdopted := r.Origin == "" && r.Phase.InService() && r.Phase != statetopic.Absent
 	wasStarted := r.Origin == "" && !r.Phase.InService() && s.HasStarted()
 	switch {
@@ -87,6 +90,19 @@ func (s *Snapshot) withCutover(saved *statetopic.Record) statetopic.Record {
 	default:
 		return r
 	}
+}
+
+// withRollback adds what the journal knows of a rollback. Before the start, only the plan says where the job has stopped.
+func withRollback(stored, known statetopic.Record) statetopic.Record {
+	stored.IdleSince = known.IdleSince
+	stored.RestartFrom = known.RestartFrom
+	if known.Origin == "" {
+		topics := map[string]statetopic.Topic{}
+		maps.Copy(topics, stored.Topics)
+		maps.Copy(topics, known.Topics)
+		stored.Topics = topics
+	}
+	return stored
 }
 
 // withOrigin adds what a migration knows of its cutover to the record of a connector that was adopted without that knowledge.

@@ -11,8 +11,7 @@ import (
 // markLeftBehind marks those topics in the record of a connector that is rolled back.
 func (s *Snapshot) markLeftBehind() {
 	r := &s.Record
-	isRolledBack := r.Phase == statetopic.Rollback || r.Phase == statetopic.Returned
-	if !isRolledBack || s.Cutover == nil || s.Cutover.Origin != r.Origin {
+	if !r.Phase.IsRolledBack() || s.Cutover == nil || s.Cutover.Origin != r.Origin {
 		return
 	}
 	for _, name := range s.Cutover.Added {

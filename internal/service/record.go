@@ -265,7 +265,7 @@ func (c *Connector) hold(ctx context.Context, phase statetopic.Phase, pauses boo
 		r.Origin = ""
 		r.Savepoint = ""
 	}
-	if phase == statetopic.Returned { // whatever the target receives from now on shows that the old job runs
+	if phase == statetopic.Returned && r.Origin != "" { // whatever the target receives from now on shows that the old job runs
 		for name, t := range r.Topics {
 			if !t.LeftBehind && !t.Removed { // the next cutover clears the Connect offsets of the others
 				t.Ends = nil

@@ -61,6 +61,7 @@ type Entry struct {
 	Group     string       `json:"group,omitempty"`     // hand-back to a group: the group id
 	Savepoint string       `json:"savepoint,omitempty"` // plan, hand-back: "sha256:" and the hash of the _metadata that the plan was made from
 	Rewritten string       `json:"rewritten,omitempty"` // hand-back by a rewritten savepoint: the same hash for the new savepoint
+	Location  string       `json:"location,omitempty"`  // hand-back by a rewritten savepoint: its directory
 	Content   string       `json:"content,omitempty"`   // hand-back by a rewritten savepoint: "sha256:" and a digest of all changes, including files other than _metadata
 	Backup    string       `json:"backup,omitempty"`    // apply: the digest of the OffsetsBackup saved before it; restore-backup: the digest of the restored backup
 	Request   *Request     `json:"request,omitempty"`   // begin entries: the request to Connect or Kafka

@@ -25,6 +25,8 @@ type Facts struct {
 	// Copier says who copies the topics of Copies. Found has the topics that nothing copies.
 	Copier Copier
 	Copies []Copy
+	// JobEndedAt is set if the old job has copied records after a rollback, and has stopped again at about that time.
+	JobEndedAt time.Time
 	// LostInEndedTopics counts the missing records of deleted and removed topics, as far as waivers accept their loss.
 	LostInEndedTopics int64
 	// DeletedTopics has the selected topics that the source has deleted. Their last records may not have been compared.

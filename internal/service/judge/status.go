@@ -23,7 +23,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/text/english"
 	"github.com/flinkmm2/flinkmm2/internal/text/escape"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
@@ -46,16 +45,8 @@ func judged(ctx context.Context, c *service.Connector, withLag bool) (*Status, e
 	if err != nil {
 		return nil, err
 	}
-	if c.Listing != nil && isAboutToStop(s) { // otherwise the round would report that the connector runs in spite of the rollback
-		err = c.Poll(ctx, rollbackStopWait, func() (_ bool, err error) {
-			if err = c.Sleep(ctx, time.Second); err == nil { // each read lists both clusters
-				s, err = c.Read(ctx)
-			}
-			return err != nil || !isAboutToStop(s), err
-		})
-		if err != nil {
-			return nil, err
-		}
+	if s, err = awaitRollbackStop(ctx, c, s); err != nil {
+		return nil, err
 	}
 	lost := unassignLostTasks(s)
 	f := Facts{Record: s.Record, Managed: s.IsManaged(), Wanted: s.State, Exists: s.Exists, Connector: s.Status, Unverified: s.Unverified}
@@ -71,19 +62,6 @@ func judged(ctx context.Context, c *service.Connector, withLag bool) (*Status, e
 	}
 	judgeLeftBehind(s, &f)
 	return &Status{f, Judge(f)}, ctx.Err()
-}
-
-// rollbackStopWait is how long a rollback may take from its entry in the record to the stop of the connector.
-const rollbackStopWait = 20 * time.Second
-
-// isAboutToStop reports whether a rollback has just begun, and has not stopped the connector yet.
-func isAboutToStop(s *service.Snapshot) bool {
-	for _, t := range s.Record.Topics {
-		if t.Ends != nil && !t.Removed {
-			return false
-		}
-	}
-	return s.Record.Phase == statetopic.Rollback && s.HasStarted() && s.Now().Sub(s.Record.PausedAt) < rollbackStopWait
 }
 
 // readCopier finds out what copies the records.
@@ -192,54 +170,6 @@ func logsOf(ctx context.Context, s *service.Snapshot, topics []*service.Topic, w
 		}
 	}
 	return lag.Read(ctx, s.Connector, topics)
-}
-
-// readOutOfService is for a connector that has no record, or that a cutover or a rollback has taken out of service.
-func readOutOfService(ctx context.Context, s *service.Snapshot, f *Facts) (err error) {
-	if f.Found, err = Unaccounted(ctx, s); err != nil || s.Record.Phase != statetopic.Rollback && s.Record.Phase != statetopic.Returned {
-		return err
-	}
-	topics := slices.DeleteFunc(s.AllTopics(), (*service.Topic).IsDeleted)
-	for _, t := range topics {
-		if s.Record.Origin != "" && !t.Removed {
-			f.Copies = append(f.Copies, Copy{Topic: t.Name, Target: t.Target, Verified: verified(s, t, nil)})
-		}
-	}
-	if f.Copier != Nothing {
-		return nil
-	}
-	// The old job may run on another cluster, or under another name. Only its records show it then.
-	topics = slices.DeleteFunc(topics, func(t *service.Topic) bool { return t.LeftBehind || t.Removed })
-	logs := lag.Read(ctx, s.Connector, topics)
-	isMeasured, hasGrown, waits := false, false, false
-	isShared := slices.ContainsFunc(topics, s.WaivesWriters)
-	for _, t := range topics {
-		hasCopies := false
-		for partition, stopped := range t.Ends {
-			source, target := logs.Ends(t, partition)
-			isMeasured = true
-			hasCopies = hasCopies || target > stopped.Target
-			waits = waits || source > stopped.Source
-		}
-		if hasCopies && !hasGrown && s.WaivesWriters(t) {
-			if hasCopies, err = s.HasCopies(ctx, t, t.Ends, offsetmap.ReadUncommitted); err != nil {
-				return err
-			}
-		}
-		hasGrown = hasGrown || hasCopies
-	}
-	recordsShowNothing := !waits || isShared
-	switch isUnfinished := s.Record.Phase == statetopic.Rollback && s.Record.Origin != ""; {
-	case hasGrown:
-		f.Copier = UnknownCopier
-		f.Notes = append(f.Notes, "Flink does not list the old job as running, but the target has received records since the rollback, so the job may run elsewhere")
-	case !isUnfinished && (!isMeasured || recordsShowNothing && jobName(s) == ""):
-		f.Copier = UnknownCopier
-		f.Notes = append(f.Notes, "neither Flink nor the target's records show whether the old job is running")
-	case !isUnfinished && isShared:
-		f.Notes = append(f.Notes, "the target has other producers, so check that the old job does not run elsewhere before you start it")
-	}
-	return nil
 }
 
 // unassignLostTasks corrects the status of the tasks whose worker has died, and returns those workers. A worker

@@ -534,7 +534,7 @@ func (j *judgement) judgeOutOfService() {
 		j.Next = step("", "finish the rollback where the state directory is; or cancel it with the update command")
 	case phase == statetopic.Rollback && j.Copying == Nothing:
 		j.set(stage.RolledBack, "the cutover was rolled back at %s, before the connector had started", since)
-		j.Next = step("", "start the old job from its final savepoint")
+		j.Next = step("", j.howToStartJob())
 	case phase == statetopic.Returned && runs:
 		j.set(stage.Drifted, "the topics were returned to Flink at %s, but the connector is %s: the target may have two writers", since, state)
 		j.Next = step("update --dry-run", "after you have set connector.state to stopped, unless the old job is not running")
@@ -542,7 +542,7 @@ func (j *judgement) judgeOutOfService() {
 		j.set(stage.HandedBack, "the topics were returned to Flink at %s", since)
 		j.Next = step("", "to migrate again, make a new cutover")
 		if j.Copying == Nothing {
-			j.Next.Why = "start the old job from the savepoint or the offsets that the rollback has printed"
+			j.Next.Why = j.howToStartJob()
 		}
 	case phase == statetopic.Cutover && !j.Record.PausedAt.IsZero():
 		j.set(stage.Created, "a cutover began at %s, and has not started the connector", since)

@@ -23,6 +23,9 @@ const (
 // InService reports whether the connector's files govern it.
 func (p Phase) InService() bool { return p == Running || p == Stopped || p == Absent }
 
+// IsRolledBack reports whether a rollback has taken the connector out of service.
+func (p Phase) IsRolledBack() bool { return p == Rollback || p == Returned }
+
 // A Record is what was last decided about a connector.
 type Record struct {
 	// Key is the connector's name and one of its topics, because two Connect clusters can use the same name.
@@ -54,6 +57,9 @@ type Record struct {
 	OtherJobs []string `json:"otherJobs,omitempty"`
 	// Savepoint is that job's final savepoint, if it has one.
 	Savepoint string `json:"savepoint,omitempty"`
+	// IdleSince is when the copying stopped, and RestartFrom is the job's savepoint, if it has one. Both count only after a rollback.
+	IdleSince   time.Time `json:"idleSince,omitzero"`
+	RestartFrom string    `json:"restartFrom,omitempty"`
 	// RollbackUntil is the end of the rollback window. It is zero if there is none.
 	RollbackUntil time.Time `json:"rollbackUntil,omitzero"`
 	// RepairedAt is the time of the last repair. Lost counts the source offsets whose loss all repairs have accepted.

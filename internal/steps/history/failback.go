@@ -94,9 +94,9 @@ func destinationOf(e *journal.Entry) Destination {
 	return f
 }
 
-// restores reports whether the job restores a savepoint, and so reads every partition in
+// Restores reports whether the job restores a savepoint, and so reads every partition in
 // it.
-func (f Destination) restores() bool {
+func (f Destination) Restores() bool {
 	return f.Form == journal.FormSavepoint || f.Form == journal.FormOldSavepoint
 }
 

@@ -36,7 +36,7 @@ func (v *View) overlappingFailbacks(digest string, to Destination) map[string]De
 			continue
 		}
 		// A restored job reads every partition of its savepoint, regardless of the plan.
-		restores := to.restores() || destinationOf(e).restores()
+		restores := to.Restores() || destinationOf(e).Restores()
 		whole := restores && e.Savepoint == own.Savepoint
 		if whole || mayShareTopics(own.Topics, v.planEntry(e.Plan).Topics) {
 			out[e.Plan] = destinationOf(e)

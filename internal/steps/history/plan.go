@@ -23,6 +23,7 @@ type Plan struct {
 	Backup      string         // the digest of the last backup of Connect's offsets that was saved for the plan
 	Start       *journal.Entry // the record of the first start
 	FirstResume *journal.Entry // the first entry about a resume, which has the approval
+	Pause       *journal.Pause // the last measurement of the cutover's pause
 	// ResumeConfirmed is true if the worker has confirmed a resume.
 	ResumeConfirmed bool
 	// LaterWave is true if the connector was reconfigured for another plan, or resumed by one, since
@@ -37,7 +38,8 @@ type Plan struct {
 	// OtherTopics is [journal.Entry.OtherTopics] of the start and of the updates.
 	OtherTopics map[string]int
 
-	Undone *journal.Entry // the last operation of a rollback or a failback
+	Undone   *journal.Entry // the last operation of a rollback or a failback
+	Failback *journal.Entry // the last finished failback
 	// LastRollbackDone is true if the last attempt to roll back has finished.
 	LastRollbackDone bool
 	// Aborted is true if any rollback has finished, and the plan was not resumed since.
@@ -98,7 +100,7 @@ func (v *View) WithoutFailbacks(digest string, isOtherWave func(digest string) b
 	own := v.planEntry(digest).Savepoint
 	return Of(collect.Without(v.Entries, func(e journal.Entry) bool {
 		mayBeOwnSavepoint := e.Savepoint == "" || e.Savepoint == own
-		mayRestoreOwn := destinationOf(&e).restores() && mayBeOwnSavepoint
+		mayRestoreOwn := destinationOf(&e).Restores() && mayBeOwnSavepoint
 		return IsFailback(e.Act) && isOtherWave(e.Plan) && !mayRestoreOwn
 	}), v.connector)
 }
@@ -189,6 +191,12 @@ func (r *replay) addOwnEntry(e *journal.Entry) {
 		}
 	case journal.OpStop:
 		r.Stopped = true
+	case journal.OpFailback:
+		if done {
+			r.Failback = e
+		}
+	case journal.OpFirstCopy:
+		r.Pause = e.Pause
 	case journal.OpConflict:
 		r.StartConflict = true
 	case journal.OpDelete:

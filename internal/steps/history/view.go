@@ -45,6 +45,8 @@ type View struct {
 	// IdleSince is when the job or the connector was stopped, if the journal shows nothing after that
 	// which copies records. Otherwise it is zero. A stop of the job whose outcome is unknown counts.
 	IdleSince time.Time
+	// PauseBegan is the last IdleSince, unless the connector was resumed since. A rollback keeps it, although the job may run again.
+	PauseBegan time.Time
 
 	connector string
 	own       []*journal.Entry // the entries of the connector
@@ -106,6 +108,7 @@ func Of(entries []journal.Entry, connector string) *View {
 		}
 		if v.owns(e) {
 			v.add(e, i)
+			v.PauseBegan = cmp.Or(v.IdleSince, v.PauseBegan)
 		}
 	}
 	return v
@@ -138,6 +141,7 @@ func (v *View) add(e *journal.Entry, i int) {
 		v.addStop(e, i)
 	case e.Act == journal.OpResume:
 		v.LastResume = e
+		v.PauseBegan = time.Time{}
 		v.Progress.Started = e.Phase != journal.PhaseFailed
 		if done {
 			v.Progress.Planned = v.Progress.Planned || e.CancelsRollback

@@ -524,11 +524,14 @@ func AfterProof(f Facts) Step {
 }
 
 func (j *judge) nextAfterRollback() Step {
+	neverRan := !j.h.Resumed && !j.h.Stopped && len(j.Plan.Body.Earlier) == 0
 	switch other := j.h.OtherStarted; {
 	case other != "" && !engine.EarlierResumed(j.Plan, j.h):
 		return step("", "for the next step, see the status of plan "+other)
 	case j.Plan.Body.Predecessor != nil:
 		return step("rollback", "to show again how to resume "+history.Predecessor(j.Plan.Body))
+	case neverRan:
+		return step("", "the connector never ran, so start the job where it stopped if nothing copies its topics; another cutover needs a new draft or plan")
 	default:
 		return step("rollback", "to show again how to resume Flink; "+
 			"if the connector has run, add --commit-group, --rewrite-savepoint or --form to return the offsets to Flink")
