@@ -145,26 +145,53 @@ func (m *Migration) drainBeforeStart(ctx context.Context, plan *offsetmap.Plan) 
 	return prefixed("the connector was not started, because consumers could see keys out of order", err)
 }
 
-// drainAfterRollback waits for the last records of the stopped connector, unless Flink may already run.
-func (m *Migration) drainAfterRollback(ctx context.Context, plan *offsetmap.Plan, seen engine.Observed) error {
+// tryRollbackDrain tries the drain while the connector still copies, so that neither a lagging nor an abandoned group
+// prolongs the pause. It returns the groups, or nil if there is nothing to try.
+func (m *Migration) tryRollbackDrain(ctx context.Context, plan *offsetmap.Plan) (none readers.Census, _ error) {
 	past := m.readJournal(ctx)
+	if isOwnPlan := m.checkPlan(plan) == nil; !isOwnPlan || !isCopying(past, plan) || len(m.topicsToDrain(plan, past)) == 0 {
+		return none, nil
+	}
+	if past.Plan(plan.Digest).StartConflict { // the connector may be skipping records, so it must stop at once
+		return none, nil
+	}
+	seen := (&observer{m: m, plan: plan, goal: engine.Rollback}).observeAfter(ctx, past)
+	d := m.newRollbackDrain(plan, past, seen)
+	if blockers, _ := d.try(ctx, "as a trial of the drain"); len(blockers) > 0 {
+		return none, cmp.Or(ctx.Err(), drainHalt(blockers))
+	}
+	return d.Census, nil
+}
+
+func (m *Migration) newRollbackDrain(plan *offsetmap.Plan, past *history.View, seen engine.Observed) *drain {
 	topics := m.topicsToDrain(plan, past)
-	if past.Plan(plan.Digest).ReturnedToFlink || len(topics) == 0 {
+	targets := engine.TargetsOf(plan.Body.Rows)
+	for tp, measured := range valueOf(seen.Measured) {
+		if isLater := targets[tp.Topic] == ""; isLater { // a job with a pattern moves the keys of this topic too
+			topics = append(topics, measured.TargetTopic)
+		}
+	}
+	census := readers.Census(past.Sample.Readers).OnlyInactive() // a group may have ended since the cutover
+	return m.newDrain(collect.SortedUnique(topics), census)
+}
+
+// drainAfterRollback waits for the last records of the stopped connector, unless Flink may already run. tried may be nil.
+func (m *Migration) drainAfterRollback(ctx context.Context, plan *offsetmap.Plan, seen engine.Observed, tried readers.Census) error {
+	past := m.readJournal(ctx)
+	if past.Plan(plan.Digest).ReturnedToFlink || len(m.topicsToDrain(plan, past)) == 0 {
 		return nil
 	}
-	targets := engine.TargetsOf(plan.Body.Rows)
 	written := map[offsetmap.TopicPartition]bool{}
 	for _, row := range plan.Body.Rows {
 		written[partitionOf(row.TargetTopic, row.Partition)] = true
 	}
 	for tp, measured := range valueOf(seen.Measured) { // it includes added partitions
 		written[partitionOf(measured.TargetTopic, tp.Partition)] = true
-		if isLater := targets[tp.Topic] == ""; isLater { // a job with a pattern moves the keys of this topic too
-			topics = append(topics, measured.TargetTopic)
-		}
 	}
-	census := readers.Census(past.Sample.Readers).OnlyInactive() // a group may have ended since the cutover
-	d := m.newDrain(collect.SortedUnique(topics), census)
+	d := m.newRollbackDrain(plan, past, seen)
+	if tried != nil {
+		d.Census = tried
+	}
 	err := m.drainPlan(ctx, plan, past, d, func(tp offsetmap.TopicPartition) bool { return written[tp] })
 	return prefixed("the connector is STOPPED, but do not start Flink yet, because consumers could see keys out of order", err)
 }
@@ -278,7 +305,7 @@ func (d *drain) checkRetention(latestStart offsetmap.Fact[preflight.Deadline]) [
 		d.limit, cmp.Or(deadline.Scope, "a topic"), max(left, 0).Round(time.Second)))
 }
 
-// try waits for the records that the running job has written so far.
+// try waits for the records that the running job or connector has written so far.
 func (d *drain) try(ctx context.Context, purpose string) (blockers []offsetmap.Finding, took time.Duration) {
 	began := d.m.now()
 	blockers = d.await(ctx, nil, "the present records, "+purpose)

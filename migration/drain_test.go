@@ -61,6 +61,9 @@ func TestCutover_DrainsWithOneApprovalInAdvance(t *testing.T) {
 		reach(migration.StageProven, draft.Digest).Plan
 
 	_, err = j.process().Rollback(t.Context(), plan, migration.RollbackOptions{})
+	j.wantError(err, nil, "the connector was not stopped", "group billing is still 1 offset behind")
+	j.consume()
+	_, err = j.process().on("before journal stop begin #1", func() { j.target.produce(t, 0, 1) }).Rollback(t.Context(), plan, migration.RollbackOptions{})
 	j.wantError(err, nil, "do not start Flink yet", "group billing is still 1 offset behind")
 	j.wantHaltInStatus(plan)
 	_, err = j.process().Failback(t.Context(), plan, nil, migration.Failback{

@@ -198,9 +198,15 @@ func cutoverOffsets(plan *offsetmap.Plan) history.Ends {
 }
 
 // expiredSince reports the records that a job that resumes at C could no longer read, or would skip.
-func expiredSince(plan *offsetmap.Plan, measured measuredByPartition) (out []offsetmap.Finding) {
+func expiredSince(plan *offsetmap.Plan, seen engine.Observed) []offsetmap.Finding {
 	const check = checkid.RollbackSavepointExpired
+	measured := valueOf(seen.Measured)
+	out := deletedTopics(plan, seen, nil)
+	deleted := distinct(out, func(f offsetmap.Finding) string { return f.Scope })
 	for _, row := range plan.Body.Rows {
+		if slices.Contains(deleted, row.Topic) {
+			continue
+		}
 		now, found := measured[row.TopicPartition]
 		if history.SkipsOnRestore(row) && now.Range.End != row.Next {
 			out = append(out, waivable(check, row.String(), "the savepoint has the marker %q in place of an offset, and the partition has records from offset %s on: "+

@@ -84,11 +84,11 @@ func (f *failback) check(ctx context.Context, known []offsetmap.Finding) error {
 	}
 	found := slices.Concat(known, f.last.findings, first.destination.changesUntil(f.last.destination), first.job.changesUntil(f.last.job), f.operator)
 	var unusable, moved []offsetmap.Finding
+	account, done := f.m.newAccountant(ctx, f.plan, f.waivers)
+	defer done()
 	if f.offsets == nil {
-		unusable = expiredSince(f.plan, valueOf(f.seen.Measured))
+		unusable = expiredSince(f.plan, f.seen)
 	} else {
-		account, done := f.m.newAccountant(ctx, f.plan, f.waivers)
-		defer done()
 		account.ask(ctx)
 		found = append(found, account.findings(ctx)...)
 		var rows []offsetmap.Reverse
@@ -100,7 +100,7 @@ func (f *failback) check(ctx context.Context, known []offsetmap.Finding) error {
 	if len(moved) > 0 { // these cannot be waived
 		return refused(f.goal, ErrDrift, slices.DeleteFunc(f.findings, func(one offsetmap.Finding) bool { return one.Severity != offsetmap.Block })...)
 	}
-	return f.m.blockedRollback(ctx, f.plan, f.findings)
+	return account.blocked(ctx, f.findings)
 }
 
 // completeDrain drains if the rollback has not, because the old savepoint can be restored after a rollback that failed.
@@ -109,7 +109,7 @@ func (f *failback) completeDrain(ctx context.Context) (err error) {
 	if h := past.Plan(f.plan.Digest); !h.Resumed || h.LastRollbackDone || len(f.m.topicsToDrain(f.plan, past)) == 0 {
 		return nil
 	}
-	if err := f.m.drainAfterRollback(ctx, f.plan, f.seen); err != nil {
+	if err := f.m.drainAfterRollback(ctx, f.plan, f.seen, nil); err != nil {
 		return err
 	}
 	f.goalResult, err = f.m.reachRollbackGoal(ctx, f.goal, f.plan, f.waivers) // the last observation is old by now

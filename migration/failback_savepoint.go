@@ -195,6 +195,11 @@ func prepareSavepoint(plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailb
 		rewrite.Next[p.TopicPartition] = p.Next
 	}
 	missing, uncopied := maps.Clone(rewrite.Next), notReplaced(plan)
+	for _, waiver := range r.Acceptances {
+		if waiver.Check == checkid.RollbackTopicDeleted {
+			uncopied[waiver.Scope] = true
+		}
+	}
 	for _, p := range sources.Positions() {
 		_, named := rewrite.Next[p.TopicPartition]
 		if !named {

@@ -7,15 +7,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/consumers/readers"
 	"github.com/flinkmm2/flinkmm2/internal/files/jsonfile"
-	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
-	"github.com/flinkmm2/flinkmm2/internal/proof"
-	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/steps/engine"
 	"github.com/flinkmm2/flinkmm2/internal/steps/history"
@@ -83,9 +80,9 @@ type RolledBack struct {
 // Flink copies no record before those offsets, so Rollback first compares all that is unverified, while the connector
 // still runs, and the rest after the stop. Without [WithService], that comparison begins at the cutover offsets.
 //
-// If the cutover has drained a topic, Rollback drains it again after the stop: see [WithDrain].
+// If the cutover has drained a topic, Rollback tries that drain before the stop, and repeats it afterwards: see [WithDrain].
 //
-// Five cases block until they are waived in [RollbackOptions.Acceptances]:
+// Six cases block until they are waived in [RollbackOptions.Acceptances]:
 //
 //   - rollback/not-fenced: workers with exactly-once support could not fence the stopped tasks.
 //   - rollback/operator: Strimzi might resume the connector. With [WithConnectorResource], Rollback
@@ -98,8 +95,9 @@ type RolledBack struct {
 //     it blocks before the connector is stopped.
 //     Waive it for [journal.FormOldSavepoint], which copies those records again.
 //   - rollback/unverified: the comparison could not be finished. Its waiver skips the comparison, for an emergency.
+//   - rollback/topic-deleted: the source has deleted one of the plan's topics, which then gets no offsets.
 //
-// No waiver helps if the source has deleted or recreated a topic of the plan. With a plan
+// No waiver helps if the source has recreated a topic of the plan, or has deleted all. With a plan
 // from a savepoint, that also blocks before the connector is stopped.
 //
 // If an earlier wave was resumed before the offsets were returned to Flink, call Rollback
@@ -118,10 +116,14 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 		if err := m.checkBeforeRollback(ctx, plan, account); err != nil {
 			return nil, err
 		}
+		groups, err := m.tryRollbackDrain(ctx, plan)
+		if err != nil {
+			return nil, notStopped(err)
+		}
 		r, err := m.reachRollbackGoal(ctx, engine.Rollback, plan, o.Acceptances)
 		var out *RolledBack
 		if err == nil {
-			out, err = m.rolledBack(ctx, plan, r, account, o)
+			out, err = m.rolledBack(ctx, plan, r, account, groups, o)
 		}
 		if !r.rollbackBegun {
 			return nil, err
@@ -138,6 +140,7 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 			maps.Copy(end.Stood, r.added)
 		}
 		if err == nil && out.Started {
+			end.Accepted = append(end.Accepted, deletedTopics(plan, r.seen, o.Acceptances)...)
 			end.CameTo = append(end.CameTo, out.Boundary.progress(r.seen)...)
 			for _, p := range out.Boundary.Partitions {
 				if p.Added && !p.Stored.IsNone() {
@@ -173,37 +176,48 @@ func (m *Migration) checkBeforeRollback(ctx context.Context, plan *offsetmap.Pla
 	if !h.ResumeConfirmed && preflight.Blocked(findings) == nil {
 		return nil
 	}
-	lost := m.lostTopics(ctx, plan)
-	hasSavepoint := plan.Body.Savepoint != nil
+	lost := m.lostTopics(ctx, plan, account.waivers)
 	// After a failed proof, a job without a savepoint continues from its own offsets, for which the connector must stop.
-	mustStop := !hasSavepoint && account.failure(ctx) != ""
-	err := m.blockedRollback(ctx, plan, slices.Concat(findings, lost))
-	switch {
-	case ctx.Err() != nil, mustStop:
+	mustStop := plan.Body.Savepoint == nil && account.failure(ctx) != ""
+	err := account.blocked(ctx, slices.Concat(findings, lost))
+	if err == nil || ctx.Err() != nil || mustStop {
 		return nil //nolint:nilerr // the rollback itself reports the findings, or the end of the context
-	case hasSavepoint && len(lost) > 0:
-		err = hint.Next(err, "{run:status}, and keep the connector, because the job's savepoint is for a topic that no longer exists")
-	case preflight.Blocked(findings) == nil:
-		return nil
 	}
-	return inOperation(engine.Rollback, fmt.Errorf("nothing was changed, and the connector was not stopped: %w", err))
+	return notStopped(err)
 }
 
-// lostTopics returns a finding for each partition that has no rollback offset even with a waiver, because its topic was deleted or recreated.
-func (m *Migration) lostTopics(ctx context.Context, plan *offsetmap.Plan) (findings []offsetmap.Finding) {
-	names := distinct(plan.Body.Rows, func(row offsetmap.Row) string { return row.Topic })
-	source, _ := kafkaread.Topics(ctx, m.source.Admin, names...) // the rollback reports a source that does not answer
-	var noID offsetmap.TopicID
+func notStopped(why error) error {
+	return inOperation(engine.Rollback, fmt.Errorf("nothing was changed, and the connector was not stopped: %w", why))
+}
+
+// lostTopics returns the findings of [offsetmap.Plan.Reverse] about deleted and recreated topics, which need no stable offsets.
+func (m *Migration) lostTopics(ctx context.Context, plan *offsetmap.Plan, waivers []offsetmap.Acceptance) []offsetmap.Finding {
+	source, _ := kafkaread.Topics(ctx, m.source.Admin, topicsOf(plan)...) // the rollback reports a source that does not answer
+	now := offsetmap.Return{Measured: measuredByPartition{}, Acceptances: waivers}
 	for _, row := range plan.Body.Rows {
-		switch t := source.Topics[row.Topic]; {
-		case t.Missing():
-			findings = append(findings, blocking(checkid.SourcePartitionMissing, row.TopicPartition.String(), "the topic was deleted, so the partition has no rollback offset"))
-		case t.ID != noID && row.TopicID != noID && t.ID != row.TopicID:
-			findings = append(findings, blocking(checkid.SourceTopicRecreated, row.TopicPartition.String(), "the topic was recreated, so the job's offsets are not valid in it"))
+		if t := source.Topics[row.Topic]; !t.Missing() {
+			now.Measured[row.TopicPartition] = offsetmap.Measured{TopicID: cmp.Or(t.ID, row.TopicID)}
 		}
 	}
-	return findings
+	_, findings := plan.Reverse(now)
+	return collect.Without(findings, func(f offsetmap.Finding) bool { return !isLostForGood(f) && !isTopicDeleted(f) })
 }
+
+// isLostForGood reports whether a finding says that the job's offsets are for a log that no longer exists.
+func isLostForGood(f offsetmap.Finding) bool {
+	return f.Check == checkid.SourcePartitionMissing || f.Check == checkid.SourceTopicRecreated
+}
+
+// losesPlannedTopic reports whether such a finding concerns a partition of the plan, so that no rollback is possible.
+func losesPlannedTopic(plan *offsetmap.Plan, findings []offsetmap.Finding) bool {
+	lost := map[string]bool{}
+	for _, f := range findings {
+		lost[f.Scope] = lost[f.Scope] || isLostForGood(f)
+	}
+	return slices.ContainsFunc(plan.Body.Rows, func(row offsetmap.Row) bool { return lost[row.String()] })
+}
+
+func isTopicDeleted(f offsetmap.Finding) bool { return f.Check == checkid.RollbackTopicDeleted }
 
 // RollbackOptions configures [Migration.Rollback].
 type RollbackOptions struct {
@@ -213,7 +227,7 @@ type RollbackOptions struct {
 	Tail TailBounds
 }
 
-func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goalResult, account *accountant, o RollbackOptions) (*RolledBack, error) {
+func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goalResult, account *accountant, groups readers.Census, o RollbackOptions) (*RolledBack, error) {
 	past := valueOf(r.seen.History)
 	out := &RolledBack{Digest: plan.Digest, Restored: []offsetmap.TopicPartition{}, Halted: []string{}}
 	out.Deleted = past.Deleted && r.lastAction != engine.Reverse
@@ -229,10 +243,10 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goal
 	}
 	rows, findings := reverseOffsets(plan, r.seen, o.Acceptances)
 	account.ask(ctx)
-	if err := m.blockedRollback(ctx, plan, append(findings, account.findings(ctx)...)); err != nil {
+	if err := account.blocked(ctx, append(findings, account.findings(ctx)...)); err != nil {
 		return nil, inOperation(engine.Rollback, fmt.Errorf("the connector is STOPPED: %w", err))
 	}
-	if err := m.drainAfterRollback(ctx, plan, r.seen); err != nil {
+	if err := m.drainAfterRollback(ctx, plan, r.seen, groups); err != nil {
 		return nil, err
 	}
 	out.Started, out.ResumePending = true, past.ResumePending || r.seen.Earlier[past.OtherStarted].ResumePending
@@ -282,6 +296,12 @@ func reverseOffsets(plan *offsetmap.Plan, seen engine.Observed, waivers []offset
 	})
 }
 
+// deletedTopics returns a finding for each topic that only a waiver leaves out of the rollback.
+func deletedTopics(plan *offsetmap.Plan, seen engine.Observed, waivers []offsetmap.Acceptance) []offsetmap.Finding {
+	_, findings := reverseOffsets(plan, seen, waivers)
+	return collect.Without(findings, func(f offsetmap.Finding) bool { return !isTopicDeleted(f) })
+}
+
 // startEnds returns the target end offsets before the first resume. If another process
 // resumed the connector, it returns those at planning.
 func startEnds(plan *offsetmap.Plan, seen engine.Observed) history.Ends {
@@ -293,245 +313,6 @@ func startEnds(plan *offsetmap.Plan, seen engine.Observed) history.Ends {
 		ends[row.TopicPartition] = row.TargetEnd
 	}
 	return ends
-}
-
-// RollbackChoices lists the ways in which Flink could resume, with the duplicates and losses
-// of each. If the connector is running, the counts grow as it copies more records.
-type RollbackChoices struct {
-	Digest string         `json:"digest"`
-	At     offsetmap.Time `json:"at"`
-	// State is the connector's state. Unless it is STOPPED, the end of the target was not
-	// compared, and the records copied since the last commit are unknown.
-	State      string            `json:"state"`
-	Partitions []PartitionChoice `json:"partitions"` // sorted
-	Forms      []FormChoice      `json:"forms"`
-	// Unverified says why more records may be lost at the rollback offsets than are counted. It is empty if the count is complete.
-	Unverified string `json:"unverified,omitempty"`
-	// Siblings names the other migrations of the job that the offsets and the counts include. Package workspace sets it.
-	Siblings []string `json:"siblings,omitempty"`
-	// Findings are those that would block a rollback or need a waiver.
-	Findings []offsetmap.Finding `json:"findings"` // sorted
-}
-
-// A PartitionChoice has the offsets at which Flink could resume one partition. Records are
-// counted on the source, with the Flink job's isolation level.
-type PartitionChoice struct {
-	offsetmap.TopicPartition
-	C         offsetmap.NextOffset `json:"c"`         // from the savepoint; null for a partition that was added since
-	Committed offsetmap.NextOffset `json:"committed"` // M + 1, or the log start offset if that is higher
-	Next      offsetmap.NextOffset `json:"next"`      // C'
-	// SinceC counts the records from C to C', which the old savepoint would duplicate.
-	// SinceCommit counts those from M + 1 to C', which were copied but not committed.
-	SinceC      int64 `json:"sinceC"`
-	SinceCommit int64 `json:"sinceCommit"`
-	// Beyond counts the records from C' onward that the target already has. Every choice
-	// duplicates them.
-	Beyond int64 `json:"beyond"`
-	// Uncounted counts the offsets before C' that were not read. Each may be a record.
-	Uncounted int64 `json:"uncounted"`
-	// Expired counts the offsets from C onward that the source has deleted. Lost counts
-	// those of them that Connect has not recorded as copied.
-	Expired int64 `json:"expired"`
-	Lost    int64 `json:"lost"`
-	// Missing counts the records that the connector has passed, and that the target lacks.
-	Missing int64 `json:"missing,omitempty"`
-	// Doubt says why there may be more duplicates than counted. It is empty if the count is exact.
-	Doubt string `json:"doubt"`
-}
-
-// A FormChoice is the cost of one failback mode.
-type FormChoice struct {
-	Form     journal.FailbackMode `json:"form"`
-	Possible bool                 `json:"possible"`
-	Why      string               `json:"why"` // why the mode is impossible, or what it requires; may be empty
-	// Repeated counts the records that would be duplicated.
-	Repeated int64 `json:"repeated"`
-	// Certain is true if there would be no other duplicates.
-	Certain bool `json:"certain"`
-	// Lost counts the offsets that the job would not read, because they have expired or the
-	// log was truncated below C. The target has those before M + 1. At the rollback offsets, it also counts the missing records.
-	Lost int64 `json:"lost"`
-}
-
-// ChoicesOptions limits what [Migration.RollbackChoices] reads.
-type ChoicesOptions struct {
-	// Tail limits the comparison of the end of the target. Its Records and Bytes also limit
-	// the counting of each source partition from C onward. Counting takes at most a minute.
-	Tail TailBounds
-}
-
-// RollbackChoices counts the records that each failback mode would duplicate or lose. It compares what is
-// unverified, and saves only that progress. It does not stop the connector or write to the journal, so it can be called
-// at any time after the start. The error wraps [ErrNotKnown] if the connector, the offsets
-// or the journal cannot be read.
-func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o ChoicesOptions) (_ *RollbackChoices, err error) {
-	defer addPrefix(&err, "rollback choices")
-	if err := m.checkPlan(plan); err != nil {
-		return nil, err
-	}
-	if err := o.Tail.check(); err != nil {
-		return nil, err
-	}
-	past := m.readJournal(ctx)
-	seen := (&observer{m: m, plan: plan, goal: engine.Rollback}).observeAfter(ctx, past)
-	if err := ctx.Err(); err != nil {
-		return nil, err
-	}
-	c, read := seen.Connector.Get()
-	_, stored := seen.Stored.Get()
-	measured, known := seen.Measured.Get()
-	if err := errors.Join(prefixed("the journal", past.Err), seen.Connector.Err(), seen.Stored.Err(), seen.Measured.Err()); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrNotKnown, err)
-	}
-	if !read || !stored || !known {
-		return nil, fmt.Errorf("the connector's progress %w: connector %s does not exist", ErrNotKnown, m.connector)
-	}
-	out := &RollbackChoices{Digest: plan.Digest, At: offsetmap.At(m.now()), State: c.State, Partitions: []PartitionChoice{}}
-	account, done := m.newAccountant(ctx, plan, nil)
-	defer done()
-	account.ask(ctx)
-	rows, findings := reverseOffsets(plan, seen, nil)
-	out.Findings = collect.NonNil(slices.Concat(findings, account.findings(ctx)))
-	slices.SortStableFunc(out.Findings, offsetmap.Finding.Compare)
-	if rows == nil { // the counts help to decide whether to waive the findings
-		rows, _ = reverseOffsets(plan, seen, waiversOf(findings))
-	}
-	out.Unverified = account.doubt(rows)
-	if rows != nil {
-		var tail []DeliveredPartition
-		if c.IsIdle() {
-			tail = m.readDelivered(ctx, plan, rows, seen, o.Tail)
-		}
-		out.Partitions, err = m.countChoices(ctx, plan, rows, tail, measured, o)
-		if err != nil {
-			return nil, err
-		}
-	}
-	for i, p := range out.Partitions {
-		if f, failed := account.Faults[p.TopicPartition]; failed {
-			out.Partitions[i].Missing = f.Missing + f.Altered
-			if f.Missing+f.Altered+f.OutOfOrder == 0 {
-				out.Unverified = cmp.Or(out.Unverified, judge.DescribeFault(p.TopicPartition, f))
-			}
-		}
-	}
-	out.Forms = formChoices(plan, out.Partitions, measured, past.Failbacks(plan.Digest, history.Destination{}))
-	if err := ctx.Err(); err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-// waiversOf waives every finding that can be waived, to preview the result.
-func waiversOf(findings []offsetmap.Finding) []offsetmap.Acceptance {
-	var out []offsetmap.Acceptance
-	for _, f := range findings {
-		if f.Acceptable != offsetmap.Never {
-			out = append(out, offsetmap.Acceptance{Check: f.Check, Scope: f.Scope, By: "nobody", Reason: "counted beforehand"})
-		}
-	}
-	return out
-}
-
-// countChoices counts the source's records between C, M + 1 and C'.
-func (m *Migration) countChoices(
-	ctx context.Context, plan *offsetmap.Plan, rows []offsetmap.Reverse, tail []DeliveredPartition, measured measuredByPartition, o ChoicesOptions,
-) ([]PartitionChoice, error) {
-	begin := cutoverOffsets(plan)
-	out := make([]PartitionChoice, 0, len(rows))
-	var spans []proof.Span
-	for i, row := range rows {
-		p := PartitionChoice{TopicPartition: row.TopicPartition, C: begin[row.TopicPartition], Committed: row.Next, Next: row.Next, Lost: row.Lost}
-		if tail == nil {
-			p.Doubt = "the connector is not stopped, so the records copied since the last commit are unknown"
-		} else {
-			p.Next, p.Beyond, p.Doubt = tail[i].Next, tail[i].Beyond, tail[i].Doubt
-		}
-		from := p.C
-		if row.Added {
-			from = firstOffset
-		}
-		expired, _ := measured[row.TopicPartition].Range.Start.Sub(from)
-		p.Expired = max(0, expired)
-		spans = append(spans, proof.Span{TopicPartition: row.TopicPartition, From: from, To: p.Committed},
-			proof.Span{TopicPartition: row.TopicPartition, From: p.Committed, To: p.Next})
-		out = append(out, p)
-	}
-	counted, err := proof.Count(ctx, m.source.readAt(plan.Body.Isolation), spans, proof.ReadLimits{Records: o.Tail.Records, Bytes: o.Tail.Bytes})
-	if err != nil {
-		return nil, fmt.Errorf("count the source's records: %w", err)
-	}
-	for i := range out {
-		before, since := counted[2*i], counted[2*i+1]
-		out[i].SinceCommit = since.Records
-		out[i].SinceC = before.Records + since.Records
-		out[i].Uncounted = before.Rest + since.Rest
-	}
-	return out, nil
-}
-
-// formChoices computes whether each failback mode is possible, and its cost.
-func formChoices(plan *offsetmap.Plan, partitions []PartitionChoice, measured measuredByPartition, earlier history.Failbacks) []FormChoice {
-	// All modes but the old savepoint resume at the rollback offsets, and so have the same cost.
-	atRollbackOffsets, old := FormChoice{Certain: true}, FormChoice{Certain: true}
-	for _, p := range partitions {
-		atRollbackOffsets.Repeated += p.Beyond
-		atRollbackOffsets.Lost += p.Lost + p.Missing
-		atRollbackOffsets.Certain = atRollbackOffsets.Certain && p.Doubt == ""
-		old.Repeated += p.Beyond + p.SinceC
-		old.Certain = old.Certain && p.Doubt == "" && p.Uncounted == 0
-		if p.C.IsNone() {
-			old.Lost += p.Expired // a partition that was added since counts from its first record
-		}
-	}
-	for _, row := range plan.Body.Rows {
-		expired, truncated, _ := countUnreadable(row, measured[row.TopicPartition].Range)
-		old.Lost += expired + truncated
-	}
-	topics := distinct(partitions, func(p PartitionChoice) string { return p.Topic })
-	isLost := func(row offsetmap.Row) bool {
-		now, found := measured[row.TopicPartition]
-		return !found || now.TopicID != row.TopicID
-	}
-	var out []FormChoice
-	for _, form := range []journal.FailbackMode{
-		journal.FormSavepoint, journal.FormGroup, journal.FormInitializer, journal.FormLegacy, journal.FormSQL, journal.FormOldSavepoint,
-	} {
-		c := atRollbackOffsets
-		if form == journal.FormOldSavepoint {
-			c = old
-		}
-		c.Form, c.Possible = form, true
-		needsSavepoint := form == journal.FormSavepoint || form == journal.FormOldSavepoint
-		switch {
-		case plan.Body.Predecessor != nil:
-			c.Possible, c.Why = false, "the plan took over from "+history.Predecessor(plan.Body)+", not from Flink"
-		case len(partitions) == 0 && form != journal.FormOldSavepoint:
-			c.Possible, c.Certain, c.Why = false, false, "a rollback would be refused, so there are no rollback offsets"
-		case plan.Body.Savepoint == nil && needsSavepoint:
-			c.Possible, c.Why = false, "the plan was made from a consumer group, so no savepoint of the job is known"
-		case len(partitions) == 0 && slices.ContainsFunc(plan.Body.Rows, isLost):
-			c.Possible, c.Certain, c.Why = false, false, "a topic of the savepoint was deleted or recreated"
-		case len(partitions) == 0:
-			c.Certain, c.Why = false, "the number of duplicates is unknown, because a rollback would be refused"
-		case form == journal.FormSQL && len(topics) > 1:
-			c.Why = "a table with specific offsets can read only one topic: " + strings.Join(topics, ", ") + " need one table each"
-		case form == journal.FormOldSavepoint:
-			c.Why = history.RestoreWarning(plan.Body.Rows)
-		case form == journal.FormGroup:
-			c.Why = "a group's offsets expire after offsets.retention.minutes"
-		}
-		if len(earlier.Plans) > 0 {
-			c.Possible, c.Why = false, "another plan for these topics was already returned to Flink: see rollback/another-form"
-		}
-		for _, other := range earlier.Others {
-			if other.Form != form {
-				c.Possible, c.Why = false, "Flink was already told to resume "+other.String()+": see rollback/another-form"
-			}
-		}
-		out = append(out, c)
-	}
-	return out
 }
 
 // progressOf returns the progress of each partition from the offsets of a stopped connector.

@@ -10,8 +10,10 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/judge"
+	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/steps/history"
 	"github.com/flinkmm2/flinkmm2/internal/text/english"
@@ -31,6 +33,8 @@ type accountant struct {
 	verify.Account // the last answer
 	// hasNoStart says that the journal does not show where a comparison would begin.
 	hasNoStart bool
+	// ofJob selects the topics with which the connector has replaced the job. It is nil if those are not known.
+	ofJob *mm2config.Selector
 }
 
 // newAccountant returns an accountant that has not asked yet. Call done afterwards.
@@ -62,6 +66,12 @@ func (a *accountant) ask(ctx context.Context) {
 	} else {
 		a.Account, err = m.readAccount(ctx, a.judge)
 	}
+	if h.FirstConfig != nil {
+		a.ofJob = selectorOf(a.plan, h.FirstConfig)
+	}
+	maps.DeleteFunc(a.Faults, func(tp offsetmap.TopicPartition, _ statetopic.Fault) bool { // the rollback changes nothing for such a topic
+		return a.isAdded(tp.Topic) && a.Record.Topics[tp.Topic].Removed
+	})
 	a.Unverified = cmp.Or(err, a.Unverified)
 	if isWaived {
 		a.Unverified = errComparisonWaived
@@ -101,20 +111,71 @@ func (a *accountant) findings(ctx context.Context) (found []offsetmap.Finding) {
 	return offsetmap.Accept(found, a.waivers)
 }
 
-// blockedRollback is [preflight.Blocked], with the repair as the next step after a failed proof.
-func (m *Migration) blockedRollback(ctx context.Context, plan *offsetmap.Plan, found []offsetmap.Finding) error {
+// blocked is [preflight.Blocked], with the next step after a failed proof or a lost topic.
+func (a *accountant) blocked(ctx context.Context, found []offsetmap.Finding) error {
 	err := preflight.Blocked(found)
-	if !slices.ContainsFunc(found, func(f offsetmap.Finding) bool { return f.Check == checkid.RollbackProofFailed && isBlocking(f) }) {
-		return err
+	if err == nil {
+		return nil
 	}
-	switch h := m.readJournal(ctx).Plan(plan.Digest); {
+	blocks := func(check string) bool {
+		return slices.ContainsFunc(found, func(f offsetmap.Finding) bool { return f.Check == check && isBlocking(f) })
+	}
+	isImpossible := losesPlannedTopic(a.plan, found)
+	switch h := a.m.readJournal(ctx).Plan(a.plan.Digest); {
 	case h.ReturnedToFlink: // the connector must not run again
 		return err
+	case isImpossible && h.RolledBack:
+		return hint.Next(err, "{run:update --dry-run --cancel-rollback}, to start the connector again, because the job's offsets are for a topic that no longer exists")
+	case isImpossible:
+		return hint.Next(err, "{run:status}, and keep the connector, because the job's offsets are for a topic that no longer exists")
+	case blocks(checkid.RollbackTopicDeleted) && h.RolledBack:
+		return hint.Next(err, "{again}, with the waiver; or {run:update --dry-run --cancel-rollback}, to keep the connector")
+	case !blocks(checkid.RollbackProofFailed):
+		return err
+	case !a.isRepairable(ctx):
+		return hint.Next(err, "{run:rollback --choices}, to see what the old savepoint would duplicate: no repair covers a topic that the connector no longer copies")
 	case h.RolledBack:
 		return hint.Next(err, "{run:update --dry-run --repair --cancel-rollback}, to start the stopped connector and copy the missing records")
 	default:
 		return hint.Next(err, "{run:update --dry-run --repair}, to copy the missing records; then roll back again")
 	}
+}
+
+// isRepairable reports whether the target lacks records, and the connector still selects all their topics.
+func (a *accountant) isRepairable(ctx context.Context) bool {
+	for tp := range a.Faults {
+		if a.Record.Topics[tp.Topic].Removed {
+			return false
+		}
+	}
+	return a.failure(ctx) != ""
+}
+
+// isAdded reports whether only an update has selected a topic, so that the job does not read it.
+func (a *accountant) isAdded(topic string) bool { return a.ofJob != nil && !a.ofJob.Copies(topic) }
+
+// leftBehind warns of each topic that nothing would copy after the rollback.
+func (a *accountant) leftBehind() (found []offsetmap.Finding) {
+	for name, t := range a.Record.Topics {
+		if a.isAdded(name) && !t.Removed {
+			f := blocking(checkid.ConnectorTopicRemoved, name, "an update has added this topic, so a rollback stops its copy, and the job does not continue it")
+			f.Severity = offsetmap.Warn
+			found = append(found, f)
+		}
+	}
+	return found
+}
+
+// delivered says how far the comparisons have seen a running connector copy. Connect's offsets can be a minute older.
+func (a *accountant) delivered(rows []offsetmap.Reverse) (out []DeliveredPartition) {
+	for _, row := range rows {
+		p := DeliveredPartition{TopicPartition: row.TopicPartition, Next: row.Next, Doubt: "the connector is not stopped, so its latest copies are not counted"}
+		if verified, err := offsetmap.Next(a.Verified[row.TopicPartition]); err == nil && a.isOfPlan() && verified.Compare(p.Next) > 0 {
+			p.Next = verified
+		}
+		out = append(out, p)
+	}
+	return out
 }
 
 // unproven returns the sorted partitions in which the target may lack records.

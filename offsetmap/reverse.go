@@ -82,6 +82,7 @@ type Return struct {
 //     names the connector.
 //   - Connect stores an offset for a topic that is in neither the plan nor an earlier wave.
 //     The topic gets no row.
+//   - One of several topics was deleted on the source. It gets no row either.
 //
 // These cases always block:
 //
@@ -95,13 +96,20 @@ type Return struct {
 func (p *Plan) Reverse(now Return) ([]Reverse, []Finding) {
 	r := reverser{now: now}
 	planned, topics := make(map[TopicPartition]bool, len(p.Body.Rows)), now.selectedTopics()
+	deleted := now.deletedTopics(p)
 	for _, row := range p.Body.Rows {
 		planned[row.TopicPartition] = true
+		if deleted[row.Topic] {
+			continue
+		}
 		topics[row.Topic] = row.TopicID
 		r.rollbackOffset(stateAtResume{
 			TopicPartition: row.TopicPartition, id: row.TopicID, logEnd: row.LogEnd,
 			next: row.Next, wrote: row.Write.Result(), end: now.Ends[row.TopicPartition],
 		})
+	}
+	for topic := range deleted {
+		r.waivable(checkid.RollbackTopicDeleted, topic, Exact, "the topic was deleted on the source, so it has no rollback offsets; the job can resume only its other topics")
 	}
 	for tp := range now.Measured {
 		if id, ours := topics[tp.Topic]; ours && !planned[tp] {
@@ -114,7 +122,7 @@ func (p *Plan) Reverse(now Return) ([]Reverse, []Finding) {
 		_, ofEarlierWave := earlier[d.Topic]
 		_, measured := now.Measured[d.TopicPartition]
 		switch {
-		case !ours && ofEarlierWave:
+		case !ours && ofEarlierWave, deleted[d.Topic]:
 		case !ours:
 			r.waivable(checkid.RollbackUnplanned, d.TopicPartition.String(), ByScope,
 				"%s; the topic is not in the plan, so the rollback does not include it", d)
@@ -142,6 +150,21 @@ func (p *Plan) Reverse(now Return) ([]Reverse, []Finding) {
 	}
 	slices.SortFunc(r.rows, func(a, b Reverse) int { return a.Compare(b.TopicPartition) })
 	return r.rows, findings
+}
+
+// deletedTopics returns the plan's topics that no longer exist. It returns none if that leaves nothing to roll back.
+func (now Return) deletedTopics(p *Plan) map[string]bool {
+	if len(now.Measured) == 0 {
+		return nil
+	}
+	deleted := map[string]bool{}
+	for _, row := range p.Body.Rows {
+		deleted[row.Topic] = true
+	}
+	for tp := range now.Measured {
+		delete(deleted, tp.Topic)
+	}
+	return deleted
 }
 
 // selectedTopics returns the Selected topics that no waiver leaves out.

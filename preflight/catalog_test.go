@@ -363,6 +363,7 @@ var reportedElsewhere = map[string]testedBy{
 	"rollback/offset-expired":         {rollbackTest, rollbackTest},
 	"rollback/offset-without-records": {rollbackTest, rollbackTest},
 	"rollback/overtaken":              {rollbackTest, rollbackTest},
+	"rollback/topic-deleted":          {"workspace.TestRollback_LeavesOutADeletedTopicWithAWaiver", rollbackTest},
 	"rollback/unverified":             {"workspace.TestRollback_NeedsAWaiverIfItCannotCompare", rollbackTest},
 	"rollback/proof-failed":           {rollbackTest, rollbackTest},
 	"rollback/start-unrecorded":       {rollbackTest, rollbackTest},

@@ -21,6 +21,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/files/userfile"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/steps/history"
 	"github.com/flinkmm2/flinkmm2/internal/steps/statedir"
@@ -120,11 +121,22 @@ func (w *Workspace) Rollback(ctx context.Context, o RollbackOptions) (*RollbackR
 	if err == nil {
 		err = r.shareFailback(ctx)
 	}
+	r.deleteTrials(ctx)
 	canResume := err == nil || r.neverRan()
 	if canResume && s.Operator != nil {
 		r.result.Resume = r.resumeCommand(ctx)
 	}
 	return &r.result, err
+}
+
+// deleteTrials deletes the temporary connectors of a cutover that was killed between its draft and its stop.
+func (r *rollback) deleteTrials(ctx context.Context) {
+	if r.s == nil || session.History(r.s.Dir).Draft == nil {
+		return
+	}
+	if err := service.DeleteTrials(ctx, r.s.Workers, r.s.Connector.Name); err != nil {
+		r.s.Warnf("a temporary connector of a killed cutover may be left: %v", err)
+	}
 }
 
 // stopOnly rolls back without giving the offsets to Flink.

@@ -70,6 +70,7 @@ func choicesWithoutStart(forms []migration.FormChoice, connector string) *migrat
 // addChoices adds the costs and the findings of another migration to those of the job.
 func addChoices(job, other *migration.RollbackChoices) {
 	job.Unverified = cmp.Or(job.Unverified, other.Unverified)
+	job.Repairable = job.Repairable || other.Repairable
 	job.Findings = append(job.Findings, other.Findings...)
 	slices.SortStableFunc(job.Findings, offsetmap.Finding.Compare)
 	for i, f := range other.Forms {

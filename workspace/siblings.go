@@ -191,7 +191,8 @@ func (r *rollback) passesProofCheck(ctx context.Context, m member) bool {
 	}
 	choices, err := s.Steps.RollbackChoices(ctx, plan, migration.ChoicesOptions{Tail: migration.TailBounds{Records: 1}}) // only its findings matter
 	return err == nil && !slices.ContainsFunc(choices.Findings, func(f offsetmap.Finding) bool {
-		return f.Check == checkid.RollbackUnverified || f.Check == checkid.RollbackProofFailed && !waives(f.Check)
+		refusesEarly := []string{checkid.RollbackUnverified, checkid.RollbackProofFailed, checkid.RollbackTopicDeleted, checkid.SourcePartitionMissing}
+		return slices.Contains(refusesEarly, f.Check) && !waives(f.Check)
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -324,13 +325,17 @@ func (a *app) choices(ctx context.Context, s *session.Session, plan *offsetmap.P
 	}
 	return a.printValue(found, func(w io.Writer) {
 		choicesTable(w, plan, found)
-		has := func(check string) bool {
-			return slices.ContainsFunc(found.Findings, func(f offsetmap.Finding) bool { return f.Check == check })
+		hasGap := slices.ContainsFunc(found.Findings, func(f offsetmap.Finding) bool { return f.Check == checkid.RollbackProofFailed })
+		allows := func(form journal.FailbackMode) bool {
+			return slices.ContainsFunc(found.Forms, func(f migration.FormChoice) bool { return f.Form == form && f.Possible })
 		}
-		lacksTopic := has(checkid.SourcePartitionMissing) || has(checkid.SourceTopicRecreated) // neither a repair nor the old savepoint helps then
-		if has(checkid.RollbackProofFailed) && !lacksTopic {
+		switch {
+		case found.Repairable:
 			fmt.Fprintf(w, "\nthe rollback offsets would skip a gap, so use the old savepoint, or first repair the gap:\n    %s\n", a.command("update", "--dry-run", "--repair"))
-		} else if found.Forms[0].Possible { // the rewritten savepoint
+		case hasGap && allows(journal.FormOldSavepoint):
+			fmt.Fprintf(w, "\nthe rollback offsets would skip a gap that no repair covers, so use the old savepoint:\n    %s\n",
+				a.command(new(rollbackFlags).with("--form", string(journal.FormOldSavepoint))...))
+		case allows(journal.FormSavepoint):
 			fmt.Fprintf(w, "\nto stop the connector and write a savepoint with the rollback offsets:\n    %s\n", a.rewriteCommand(s, plan))
 		}
 	})
@@ -363,8 +368,11 @@ func choicesCounts(w io.Writer, c *migration.RollbackChoices) {
 	if len(c.Partitions) > 0 {
 		tables.Line(w, "PARTITION", "C", "M + 1", "C'", "SINCE C", "SINCE M + 1", "BEYOND C'", "EXPIRED")
 		for _, p := range c.Partitions {
-			sinceC, beyond := atLeast(p.SinceC, p.Uncounted > 0), atLeast(p.Beyond, p.Doubt != "")
-			tables.Line(w, p.TopicPartition, tables.Dash(p.C), p.Committed, p.Next, sinceC, p.SinceCommit, beyond, p.Expired)
+			isOpen := p.Uncounted > 0 || c.State != string(connectrest.StateStopped)
+			sinceC := countOrUnknown(p.SinceC, isOpen)
+			sinceCommit := countOrUnknown(p.SinceCommit, isOpen)
+			beyond := countOrUnknown(p.Beyond, p.Doubt != "")
+			tables.Line(w, p.TopicPartition, tables.Dash(p.C), p.Committed, p.Next, sinceC, sinceCommit, beyond, p.Expired)
 		}
 		fmt.Fprintln(w)
 	}
@@ -378,9 +386,17 @@ func choicesCounts(w io.Writer, c *migration.RollbackChoices) {
 		if isUncounted := c.Unverified != "" || len(c.Partitions) == 0; isUncounted && f.Form != journal.FormOldSavepoint {
 			lost = "unknown"
 		}
-		tables.Line(w, f.Form, possible, atLeast(f.Repeated, !f.Certain), lost, tables.Dash(f.Why))
+		tables.Line(w, f.Form, possible, countOrUnknown(f.Repeated, !f.Certain), lost, tables.Dash(f.Why))
 	}
 	fmt.Fprintln(w)
+}
+
+// countOrUnknown is atLeast, but does not show an unknown count as 0.
+func countOrUnknown(n int64, more bool) string {
+	if n == 0 && more {
+		return "unknown"
+	}
+	return atLeast(n, more)
 }
 
 // atLeast is a count that may be too low.

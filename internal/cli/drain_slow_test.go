@@ -41,7 +41,7 @@ func TestCutover_OfADirectoryWaitsAgainAfterADrainHasHalted(t *testing.T) {
 
 	recovered.Store(false)
 	j.Edit(filepath.Join(j.Set.Dir, "users", "migration.yaml"), "flushTimeout: 30s", "flushTimeout: 100ms")
-	wantInOutput(t, j.run(3, "users", "rollback"), "do not start Flink yet", "^hint: .* rollback, to wait again")
+	wantInOutput(t, j.run(3, "users", "rollback"), "the connector was not stopped", "^hint: .* rollback, to wait again")
 }
 
 func TestDrain_OfASharedFileSkipsAnAbandonedGroupAndTakesAWaiverFromGo(t *testing.T) {

@@ -240,7 +240,16 @@ func (a *audit) checkRollbackOffsets() {
 			of = append(of, p.TopicPartition)
 		}
 	}
-	if !slices.EqualFunc(of, a.plan.Body.Rows, func(tp offsetmap.TopicPartition, r offsetmap.Row) bool { return tp == r.TopicPartition }) {
+	deleted := map[string]bool{}
+	for _, e := range a.entries {
+		for _, waived := range e.Accepted {
+			if e.Plan == a.plan.Digest && waived.Check == checkid.RollbackTopicDeleted {
+				deleted[waived.Scope] = true
+			}
+		}
+	}
+	rows := collect.Without(a.plan.Body.Rows, func(r offsetmap.Row) bool { return deleted[r.Topic] })
+	if !slices.EqualFunc(of, rows, func(tp offsetmap.TopicPartition, r offsetmap.Row) bool { return tp == r.TopicPartition }) {
 		a.addViolation("the rollback offsets do not cover exactly the plan's partitions")
 	}
 	if a.resumed != nil && b.CreatedAt.Before(a.resumed.At.Add(-auditSkew)) {

@@ -252,6 +252,7 @@ const (
 	RollbackSavepointExpired     = "rollback/savepoint-expired"
 	RollbackStartUnrecorded      = "rollback/start-unrecorded"
 	RollbackTargetUnknown        = "rollback/target-unknown"
+	RollbackTopicDeleted         = "rollback/topic-deleted"
 	RollbackUnplanned            = "rollback/unplanned"
 
 	SourceCluster             = "source/cluster"

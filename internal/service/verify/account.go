@@ -20,6 +20,8 @@ type Account struct {
 	Faults map[offsetmap.TopicPartition]statetopic.Fault
 	// Uncompared lists the partitions that have records which were never compared, or whose loss a waiver has accepted.
 	Uncompared []offsetmap.TopicPartition
+	// Verified has the source offset before which each partition needs no more copies, or -1.
+	Verified map[offsetmap.TopicPartition]int64
 	// Unverified says why there may be other faults.
 	Unverified error
 }
@@ -81,7 +83,7 @@ func UpToOffsets(ctx context.Context, before *service.Snapshot, topics []*servic
 
 // accountOf returns the account of the topics, from their saved progress.
 func accountOf(s *service.Snapshot, topics []*service.Topic) Account {
-	a := Account{Record: s.Record, Faults: map[offsetmap.TopicPartition]statetopic.Fault{}}
+	a := Account{Record: s.Record, Faults: map[offsetmap.TopicPartition]statetopic.Fault{}, Verified: map[offsetmap.TopicPartition]int64{}}
 	for _, t := range topics {
 		if detail := t.Replacement(); detail != "" {
 			a.Faults[t.SourceOf(0)] = statetopic.Fault{Detail: detail}
@@ -95,6 +97,7 @@ func accountOf(s *service.Snapshot, topics []*service.Topic) Account {
 			}
 		}
 		for _, partition := range t.Partitions() {
+			a.Verified[t.SourceOf(partition)] = t.Needed(partition)
 			if _, isRepaired := t.Repaired[partition]; t.Uncompared(partition) > 0 || isRepaired && s.Record.Lost > 0 {
 				a.Uncompared = append(a.Uncompared, t.SourceOf(partition))
 			}
