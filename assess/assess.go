@@ -192,6 +192,8 @@ type Topic struct {
 	// Changes lists the changes that consumers of the target will see under MirrorMaker 2. Init of package
 	// workspace completes them with the workers' guarantee and the consumer groups, as a draft does.
 	Changes []string `json:"changes,omitempty"`
+	// Findings has the same changes, each with its check and its severity.
+	Findings []offsetmap.Finding `json:"-"`
 }
 
 // Job assesses a running job. It usually takes a few seconds. It waits up to 12 seconds for the

@@ -148,13 +148,13 @@ func (s *topicStudy) describe() {
 		s.Filters = s.missing > 0 && !s.Transforms
 		s.DropsTombstones = s.missingTombstones > 0
 	}
-	s.Exact = s.found > 0 && s.missing == 0 && len(s.Copy().Changes(s.Source, nil)) == 0
+	s.Exact = s.found > 0 && s.missing == 0 && len(s.Copy().Changes(s.Source, nil, false)) == 0
 }
 
-// changes returns [Topic.Changes].
-func (s *topicStudy) changes(exactlyOnce bool) []string {
+// changes returns [Topic.Findings].
+func (s *topicStudy) changes(exactlyOnce bool) []offsetmap.Finding {
 	hasRecords := func(partition int32) bool { return int(partition) < len(s.logs) && s.logs[partition].High > 0 }
-	changes := s.Copy().Changes(s.Source, consumers.Unused(s.TargetPartitions, hasRecords))
+	changes := s.Copy().Changes(s.Source, consumers.Unused(s.TargetPartitions, hasRecords), false)
 	if exactlyOnce {
 		changes = append(changes, consumers.OfExactlyOnce(offsetmap.Absent[bool]()))
 	}
@@ -219,7 +219,8 @@ func (r *Result) judgeTopics(studies []*topicStudy, job *flinkJob) {
 		}
 		r.noteSize(s.Topic)
 		r.judgeUnread(s, job)
-		s.Changes = s.changes(r.ExactlyOnce)
+		s.Findings = s.changes(r.ExactlyOnce)
+		s.Changes = consumers.Texts(s.Findings)
 		r.ExactlyOnceUnknown = r.ExactlyOnceUnknown && s.found == 0
 		r.Backlog += s.Backlog
 		r.Topics = append(r.Topics, s.Topic)

@@ -191,6 +191,21 @@ func TestCutover_ExcusesTheTombstonesOfAJobThatDropsThem(t *testing.T) {
 	j.process().reach(migration.StageStarted, draft.Digest, until(migration.StageStarted))
 }
 
+func TestCutover_WarnsOfTombstonesWithoutADraft(t *testing.T) {
+	t.Parallel()
+	for _, drops := range []bool{true, false} {
+		j := newRunningJob(t, func(cfg *flinktest.Config) { cfg.Change = func(r *kgo.Record) bool { return r.Value != nil || !drops } })
+		j.send(0, 1, tombstone)
+		j.send(0, 100, nil)
+		_, err := j.flink.Stop(j.savepoints)
+		j.must(err)
+		found := fmt.Sprint(j.process().reach(migration.StageApplied, "").Plan.Body.Findings)
+		if strings.Contains(found, "Tombstones will arrive") != drops {
+			t.Errorf("the plan has %s, want a warning of tombstones: %t", found, drops)
+		}
+	}
+}
+
 func TestCutover_ExcusesOnlyTombstonesThatTheJobAlwaysDrops(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

@@ -95,7 +95,9 @@ func TestCutover_RestartsAConnectorThatHasNoTasks(t *testing.T) {
 	j.wantError(status.Err(), migration.ErrNoProgress, "no tasks")
 
 	isCutOff.Store(false)
-	j.process().reach(migration.StageProven, draft)
+	if pause := j.process().reach(migration.StageProven, draft).Pause; pause == nil || pause.AtLeast {
+		t.Errorf("got the pause %+v, want it measured up to the first copy after the restart", pause)
+	}
 	j.wantExactCopy(1)
 }
 

@@ -94,7 +94,7 @@ type CutoverResult struct {
 	Resume string
 	// Doubts are those of [Started], if this call started the connector.
 	Doubts []offsetmap.Finding
-	// Pause is nil unless this call started the connector, and had records to copy. It ends with
+	// Pause is nil unless this call made or continued the start, and had records to copy. It ends with
 	// the first copy of the slowest partition that had records waiting.
 	Pause *journal.Pause
 	Proof *Proof
@@ -386,7 +386,11 @@ func (c *cutover) start(ctx context.Context) error {
 	}
 	recorded := past.Plan(planDigest)
 	sent := recorded.Resumed
+	first := &firstCopies{m: m, plan: c.Plan}
+	defer first.stop()
 	if sent && approvesStart(approval, c.Plan, recorded.Start) && recorded.Proofs.ProvenAt.IsZero() { // after a proof, the user runs an update
+		c.Pause = recordedPause(past, recorded, c.Savepoint)
+		first.beginUnlessCopied(ctx, past)
 		if err := m.restartIfFailed(ctx, c.Plan, approval.By); err != nil {
 			return err
 		}
@@ -406,8 +410,6 @@ func (c *cutover) start(ctx context.Context) error {
 	default:
 		return nil
 	}
-	first := &firstCopies{m: m, plan: c.Plan}
-	defer first.stop()
 	if !sent {
 		in.onResume = func(measured measuredByPartition) { first.begin(ctx, measured) }
 	}
@@ -421,10 +423,11 @@ func (c *cutover) start(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	c.Pause = first.pause(past, c.Savepoint)
-	if c.Pause == nil {
+	measured := first.pause(past, c.Savepoint)
+	if measured == nil {
 		return stall
 	}
+	c.Pause = measured
 	return errors.Join(stall, m.record(ctx, journal.Entry{Act: journal.OpFirstCopy, Plan: planDigest, Pause: c.Pause}, nil))
 }
 

@@ -48,6 +48,8 @@ func TestCutover_DrainsWithOneApprovalInAdvance(t *testing.T) {
 	draft := j.process().reach(migration.StageDrafted, "", until(migration.StageDrafted)).Draft
 	if got := fmt.Sprint(draft.Body.Findings); !strings.Contains(got, "until group billing has committed the last records of orders. The expected wait is") {
 		t.Errorf("the draft has %s, want the group and the wait", got)
+	} else if !strings.Contains(got, "The drain keeps each key in order") {
+		t.Errorf("the draft has %s, want no doubt that the cutover drains", got)
 	}
 	j.send(0, 3, withKey)
 	_, err := j.process().cutover(draft.Digest)

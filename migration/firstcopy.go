@@ -79,6 +79,23 @@ func (f *firstCopies) begin(ctx context.Context, measured measuredByPartition) {
 	})
 }
 
+// beginUnlessCopied starts the polling for a start that an earlier cutover has sent, if the target still has no copy.
+func (f *firstCopies) beginUnlessCopied(ctx context.Context, past *history.View) {
+	seen := (&observer{m: f.m, plan: f.plan, goal: engine.Rollback}).observeAfter(ctx, past) // this goal does not ask Flink
+	if written, err := engine.WrittenSince(f.plan, seen); err == nil && written == "" {
+		f.begin(ctx, valueOf(seen.Measured))
+	}
+}
+
+// recordedPause returns what the journal knows of the pause of a plan that was resumed, or nil.
+func recordedPause(past *history.View, h *history.Plan, savepoint string) *journal.Pause {
+	if h.Pause != nil || past.StopOf(savepoint) == nil {
+		return h.Pause
+	}
+	from, _ := past.StoppedAt()
+	return &journal.Pause{From: from, To: h.FirstResume.At, AtLeast: true}
+}
+
 // poll reads the end offsets once. It reports whether a partition was missing, which the client's
 // cached metadata would hide for a while after MirrorMaker 2 has added it.
 func (f *firstCopies) poll(ctx context.Context, freshMetadata bool) (missing bool) {

@@ -232,6 +232,7 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	question.Job.Copies = assessed.sample.Copies
 	question.Assessed = assessed.findings
 	question.Sampled = assessed.sample.Consumers
+	question.Sampled.Drains = m.drainLimit > 0
 	question.LargestRecords = assessed.largest
 	if probe.Delivery != nil {
 		probe.Delivery = assessedReader{sharedTargetReader{probe.Delivery, m, req.Acceptances}, assessed}
@@ -250,6 +251,10 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	var load []offsetmap.Finding
 	if isFirstLook && !req.skipsLoad {
 		searching.Go(func() { load = m.reviewLoad(ctx, probe, req.Attestations) })
+	}
+	var tombstones []offsetmap.Finding
+	if hasSample := req.Running || followsDraft || req.prior.beforeStop != nil; !hasSample && probe.Delivery != nil {
+		searching.Go(func() { tombstones = m.findDroppedTombstones(ctx, question.Config, question.Positions) })
 	}
 	facts := m.withResource(ctx, probe.Resurvey(ctx, *before)) // without earlier facts, this is a full survey
 	searching.Wait()
@@ -292,6 +297,7 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 		}
 	}
 	report := preflight.Judge(facts, *question, m.checks...)
+	report.Findings = append(report.Findings, tombstones...)
 	if !followsDraft && req.prior.beforeStop == nil { // the search must not lengthen the pause
 		m.findAffectedGroups(ctx, report, &assessed.sample.Consumers)
 	}

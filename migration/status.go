@@ -322,6 +322,9 @@ func (r *statusReading) read(ctx context.Context) {
 		c, done := m.inService(plan, r.past)
 		defer done()
 		r.verdict, r.unread = m.ask(ctx, r.past, c, judge.Read)
+		if r.verdict != nil && m.shared().OmitsLeftBehind {
+			r.verdict.OmitLeftBehind()
+		}
 	}
 	if r.replaced = r.isJudged(); r.replaced && (m.shared().Connector() != nil || !m.offersRollback(r.verdict.Record, plan)) {
 		r.Connector, r.History = offsetmap.Known(engine.Connector{}), r.past.History("")

@@ -80,7 +80,7 @@ func copiesOf(found byPartition[Delivery]) map[string]consumers.Copy {
 // reportChanges reports the changes that belong to the reporter's check.
 func reportChanges(c *Case, r *Reporter) {
 	for _, one := range c.jobCopies() {
-		for _, f := range one.Changes(one.source, one.unused) {
+		for _, f := range one.Changes(one.source, one.unused, c.Question.Sampled.Drains) {
 			if f.Check == r.check.ID {
 				r.findings = append(r.findings, f)
 			}

@@ -59,7 +59,7 @@ func topicsOf(rows []offsetmap.Row) (out []Topic) {
 // pauseOf returns the plan's pause, or nil if none was measured. The stop and the start can run
 // on different machines, so a pause that is not positive is a difference between their clocks.
 func pauseOf(entries []journal.Entry) *Pause {
-	for _, e := range entries {
+	for _, e := range slices.Backward(entries) {
 		if p := e.Pause; e.Act == journal.OpFirstCopy && p != nil && p.To.After(p.From) {
 			return &Pause{Pause: *p, Milliseconds: p.To.Sub(p.From).Milliseconds()}
 		}

@@ -53,6 +53,12 @@ func (w *Workspace) presentStatus(ctx context.Context) *migration.Status {
 		}
 		return nil
 	}
+	if err == nil && status.Failure == migration.FailureUncovered { // a topic that the job never read is no fault of its cutover
+		s.Warnf("%s", status.Why[0])
+		round := session.Round{OmitsLeftBehind: true}
+		defer round.Close()
+		status, err = round.Status(ctx, s)
+	}
 	if err == nil && status.Stage == migration.StageUnknown {
 		err = status.Err()
 	}

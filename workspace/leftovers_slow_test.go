@@ -3,7 +3,6 @@
 package workspace_test
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -78,7 +77,7 @@ func TestCutover_ClearsOnlyWhatItsRollbackHasLeftOfAnAddedTopic(t *testing.T) {
 	if rest := s.offsetsOf("payments"); len(rest) > 0 || s.live()["topics"] != "orders" {
 		t.Errorf("the connector selects %s and has the offsets %s, want nothing of payments", s.live()["topics"], rest)
 	}
-	if _, err := done[0].Value.Evidence.Audit(); errors.Is(err, migration.ErrEvidence) {
+	if _, err := done[0].Value.Evidence.Audit(); err != nil {
 		t.Error(err)
 	}
 	s.edit("topics", "orders,payments,refunds")

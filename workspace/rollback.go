@@ -410,10 +410,21 @@ func (r *rollback) prepareOldSavepoint(ctx context.Context) (*flinkstate.Snapsho
 	past := session.History(r.s.Dir)
 	err = cmp.Or(err, past.Err)
 	if err == nil && !past.Plan(r.plan.Digest).RolledBack {
-		err = r.undo(ctx)
+		err = r.stopForOldSavepoint(ctx)
 	}
 	r.result.Offsets = nil
 	return snapshot, err
+}
+
+// stopForOldSavepoint rolls back, and tolerates that the stopped connector has no rollback offsets. The failback checks what it needs itself.
+func (r *rollback) stopForOldSavepoint(ctx context.Context) error {
+	err := r.undo(ctx)
+	_, isBlocked := errors.AsType[*offsetmap.BlockedError](err)
+	past := session.History(r.s.Dir)
+	if hasSettled := past.Plan(r.plan.Digest).Stopped && len(past.Settled()) > 0; isBlocked && hasSettled && past.Drain == nil {
+		return nil
+	}
+	return err
 }
 
 // checkUnreadIsWaived refuses a savepoint that was not read while the connector still copies. Failback would refuse it after the stop.

@@ -90,7 +90,7 @@ func (t *task) poll() ([]*kgo.Record, error) {
 	fetches.EachRecord(func(r *kgo.Record) {
 		tp := topicPartition{r.Topic, r.Partition}
 		t.next[tp] = r.Offset + 1
-		if len(t.silent[tp]) > 0 || t.w.faults.silenced(tp) {
+		if len(t.silent[tp]) > 0 || t.w.faultsOf(t.mirror.raw).silenced(tp) {
 			t.silent[tp] = append(t.silent[tp], r)
 			return
 		}
@@ -112,7 +112,7 @@ func (t *task) poll() ([]*kgo.Record, error) {
 func (t *task) releaseSilent() []*kgo.Record {
 	var records []*kgo.Record
 	for tp, held := range t.silent {
-		if !t.w.faults.silenced(tp) {
+		if !t.w.faultsOf(t.mirror.raw).silenced(tp) {
 			records = append(records, held...)
 			delete(t.silent, tp)
 		}
@@ -167,7 +167,7 @@ func (t *task) prepare(r *kgo.Record) ([]*outgoing, error) {
 		return nil, err
 	}
 	list := []*outgoing{{source: r, out: out, ack: r}}
-	switch f := t.w.faults.recordFault(Record{r.Topic, r.Partition, r.Offset}).(type) {
+	switch f := t.w.faultsOf(t.mirror.raw).recordFault(Record{r.Topic, r.Partition, r.Offset}).(type) {
 	case DropRecord:
 		list[0].out = nil
 	case RepeatRecord:

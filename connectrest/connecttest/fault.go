@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 )
 
 // A Fault is a failure that stays active until it is removed. Only types in this
@@ -35,7 +37,19 @@ func (i *Injected) Remove() { i.off() }
 // Inject enables a fault. If several faults match a request, the first one injected takes
 // effect. Inject panics if f is nil or a pointer, or has a negative number or an invalid
 // HTTP status.
+//
+// A cutover first tries its logins with two temporary connectors. A fault of a task or a record spares
+// those. A fault of a request does not, so name your connector in [Requests.Path], or set [Requests.Skip].
 func (w *Worker) Inject(f Fault) *Injected { return w.faults.add(f) }
+
+// faultsOf returns the faults that apply to the tasks of a connector.
+func (w *Worker) faultsOf(c config) *faultSet {
+	const key = "replication.policy.separator"
+	if separator, _ := c.get(key); mm2config.IsTrial(map[string]string{key: separator}) {
+		return newFaultSet()
+	}
+	return w.faults
+}
 
 // Requests selects requests by method and path, and counts them.
 // The zero value is every request.

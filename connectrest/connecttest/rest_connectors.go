@@ -413,7 +413,7 @@ func (w *Worker) shown(s *status) connectorState {
 func (w *Worker) statusOf(c *connector) connectorStatus {
 	cs := connectorStatus{Name: c.name, Connector: w.shown(c.status), Tasks: []taskState{}, Type: "source"}
 	for i, t := range c.tasks {
-		if !w.faults.hidden(i) {
+		if !w.faultsOf(c.config).hidden(i) {
 			cs.Tasks = append(cs.Tasks, taskState{i, w.shown(t)})
 		}
 	}

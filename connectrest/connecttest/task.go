@@ -99,14 +99,14 @@ func (t *task) run(p *process) {
 		close(t.done)
 		return
 	}
-	if late := t.w.faults.stragglingCommit(t.mirror.name); late > 0 {
+	if late := t.w.faultsOf(t.mirror.raw).stragglingCommit(t.mirror.name); late > 0 {
 		close(t.done)
 		if ctxtime.Sleep(p.hard, late) == nil {
 			t.commit()
 		}
 		return
 	}
-	if slow := t.w.faults.slowStop(t.mirror.name); slow > 0 && ctxtime.Sleep(p.hard, slow) != nil {
+	if slow := t.w.faultsOf(t.mirror.raw).slowStop(t.mirror.name); slow > 0 && ctxtime.Sleep(p.hard, slow) != nil {
 		close(t.done)
 		return
 	}
@@ -154,7 +154,7 @@ func (t *task) commit() {
 
 // storedOffsets is what the task finds in the offset store: M of its partitions.
 func (t *task) storedOffsets() map[topicPartition]int64 {
-	anyAlias := t.w.faults.ignoresAlias()
+	anyAlias := t.w.faultsOf(t.mirror.raw).ignoresAlias()
 	found := make(map[topicPartition]int64)
 	for _, tp := range t.partitions {
 		m, ok := t.w.offsets.mirrorSource(t.mirror.name, t.mirror.sourceAlias, tp)
@@ -209,7 +209,7 @@ func (t *task) open() error {
 	if t.consumer, err = t.mirror.readConsumer(); err != nil {
 		return err
 	}
-	t.seekBy = t.w.faults.seekBy()
+	t.seekBy = t.w.faultsOf(t.mirror.raw).seekBy()
 	admin, err := o.newClient(t.consumer.bootstrap, t.mirror.clientID("replication-consumer"))
 	if err != nil {
 		return &javaError{

@@ -404,9 +404,9 @@ func changesOf(r *assess.Result) []string {
 	if r.Verdict == assess.CannotBeReplaced {
 		return nil
 	}
-	changes, targets := map[string][]string{}, map[string]string{}
+	changes, targets := map[string][]offsetmap.Finding{}, map[string]string{}
 	for _, t := range r.Topics {
-		changes[t.Source] = t.Changes
+		changes[t.Source] = t.Findings
 		targets[t.Source] = t.Target
 	}
 	return consumers.Fold(changes, targets)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/text/english"
@@ -66,7 +67,19 @@ func (a *app) dryRunSet(ctx context.Context) error {
 
 func (a *app) cutoverSet(ctx context.Context, o workspace.CutoverOptions) error {
 	a.note("note: checking the approved jobs again, and creating their connectors")
+	progress := a.progress()
+	var showing sync.Mutex // the migrations of one job are compared at the same time
+	o.Progress = func(p migration.WatchProgress) {
+		showing.Lock()
+		defer showing.Unlock()
+		if p.Decided == p.Partitions {
+			progress.End()
+		} else {
+			progress.Show(p)
+		}
+	}
 	results, failure := a.set().Cutover(ctx, o)
+	progress.End()
 	if results == nil {
 		return failure
 	}

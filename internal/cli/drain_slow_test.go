@@ -37,7 +37,7 @@ func TestCutover_OfADirectoryWaitsAgainAfterADrainHasHalted(t *testing.T) {
 		"^users: waiting up to 3s for group billing to commit the last", "--group billing`", "^hint: .*"+approve+", to wait again")
 	wantInOutput(t, j.run(3, "", "status"), "^hint: .*The drain has halted: group billing")
 	recovered.Store(true)
-	wantInOutput(t, j.run(0, "", approve), "done and proven")
+	wantInOutput(t, j.run(0, "", approve), "done and proven. Copying paused for")
 
 	recovered.Store(false)
 	j.Edit(filepath.Join(j.Set.Dir, "users", "migration.yaml"), "flushTimeout: 30s", "flushTimeout: 100ms")

@@ -22,6 +22,8 @@ type Job struct {
 	Groups map[string][]string `json:"groups,omitempty"`
 	// GroupsIncomplete means that some groups could not be read, or that ACLs may hide some.
 	GroupsIncomplete bool `json:"groupsIncomplete,omitempty"`
+	// Drains means that the cutover drains the topics whose keys move. It is a setting, so it is not stored.
+	Drains bool `json:"-"`
 }
 
 // A Copy says how a job's copy of a topic differs from the source. The zero value is an exact copy.
@@ -61,8 +63,8 @@ func Unused(targetPartitions int, sourceHasRecords func(partition int32) bool) (
 	return unused
 }
 
-// Changes returns the changes of a source topic's copy. unused is the result of [Unused].
-func (c Copy) Changes(topic string, unused []int32) (changes []offsetmap.Finding) {
+// Changes returns the changes of a source topic's copy. unused is the result of [Unused], and drains is [Job.Drains].
+func (c Copy) Changes(topic string, unused []int32, drains bool) (changes []offsetmap.Finding) {
 	add := func(severity offsetmap.Severity, check, text string) {
 		changes = append(changes, change(severity, check, topic, text))
 	}
@@ -92,8 +94,11 @@ func (c Copy) Changes(topic string, unused []int32) (changes []offsetmap.Finding
 			"A consumer that expects a value can fail. First check that the consumers handle a null value.")
 	}
 	if c.MovesKeys && !c.LosesKeys() {
-		add(offsetmap.Warn, checkid.ConsumersPartitions, "Keys will move to the partitions that they have on the source. "+
-			"Unless the cutover drains the topic, a consumer can see a key's later record first. "+
+		order := "Unless the cutover drains the topic, a consumer can see a key's later record first. "
+		if drains {
+			order = "The drain keeps each key in order for the groups that it waits for. "
+		}
+		add(offsetmap.Warn, checkid.ConsumersPartitions, "Keys will move to the partitions that they have on the source. "+order+
 			"A consumer that keeps state or joins by partition, as Kafka Streams does, must repartition its input.")
 	} else if c.OtherPartitions {
 		add(offsetmap.Info, checkid.ConsumersPartitions, "Each record will be in the partition with the same number as on the source.")

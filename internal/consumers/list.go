@@ -3,7 +3,6 @@ package consumers
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
@@ -14,8 +13,6 @@ import (
 
 // Heading introduces the list.
 const Heading = "Changes that consumers will see under MirrorMaker 2"
-
-const warning = "Warning: "
 
 var checks = []string{
 	checkid.BoundaryNotCarried, checkid.BoundaryReEncoded, checkid.ConsumersExactlyOnce,
@@ -57,49 +54,59 @@ func (j Job) NameGroups(topics []string) string {
 	return "Consumer groups: " + names + ". Others may exist that could not be listed."
 }
 
-// ByTopic returns the texts of the changes among the findings, for each of a migration's source topics.
-func ByTopic(findings []offsetmap.Finding, topics []string) map[string][]string {
+// ByTopic returns the sorted changes among the findings, for each of a migration's source topics.
+func ByTopic(findings []offsetmap.Finding, topics []string) map[string][]offsetmap.Finding {
 	changes := collect.Without(findings, func(f offsetmap.Finding) bool { return !IsChange(f) })
 	slices.SortFunc(changes, offsetmap.Finding.Compare)
-	texts := map[string][]string{}
+	byTopic := map[string][]offsetmap.Finding{}
 	for _, f := range changes {
-		text := f.Detail
-		if IsWarning(f) {
-			text = warning + text
-		}
 		for _, topic := range Topics(f, topics) {
-			texts[topic] = append(texts[topic], text)
+			byTopic[topic] = append(byTopic[topic], f)
 		}
+	}
+	return byTopic
+}
+
+func textOf(change offsetmap.Finding) string {
+	if IsWarning(change) {
+		return "Warning: " + change.Detail
+	}
+	return change.Detail
+}
+
+// Texts returns a line for each change.
+func Texts(changes []offsetmap.Finding) (texts []string) {
+	for _, f := range changes {
+		texts = append(texts, textOf(f))
 	}
 	return texts
 }
 
-// Fold returns each text of [ByTopic] once, with the warnings first. targets has the target name of every source
-// topic. A text that does not concern all topics begins with its target topics.
-func Fold(texts map[string][]string, targets map[string]string) []string {
-	var distinct []string
+// Fold returns the text of each change of [ByTopic] once, with the warnings first. targets has the target name of every
+// source topic. A text that does not concern all topics begins with its target topics.
+func Fold(changes map[string][]offsetmap.Finding, targets map[string]string) []string {
+	var warnings, others []string
 	affected := map[string][]string{}
-	for topic, own := range collect.InOrder(texts) {
-		for _, text := range own {
-			if affected[text] == nil {
-				distinct = append(distinct, text)
+	for topic, own := range collect.InOrder(changes) {
+		for _, f := range own {
+			text := textOf(f)
+			switch {
+			case affected[text] != nil:
+			case IsWarning(f):
+				warnings = append(warnings, text)
+			default:
+				others = append(others, text)
 			}
 			affected[text] = append(affected[text], cmp.Or(targets[topic], topic))
 		}
 	}
-	var warnings, others []string
-	for _, text := range distinct {
-		line := text
+	lines := slices.Concat(warnings, others)
+	for i, text := range lines {
 		if len(affected[text]) < len(targets) {
-			line = english.Few(affected[text]) + ": " + text
-		}
-		if strings.HasPrefix(text, warning) {
-			warnings = append(warnings, line)
-		} else {
-			others = append(others, line)
+			lines[i] = english.Few(affected[text]) + ": " + text
 		}
 	}
-	return append(warnings, others...)
+	return lines
 }
 
 // List returns the list of a draft or a plan.

@@ -16,7 +16,8 @@ func CompleteChanges(r *assess.Result, findings []offsetmap.Finding) {
 	changes := consumers.ByTopic(findings, topics)
 	for i, topic := range topics {
 		if changes[topic] != nil {
-			r.Topics[i].Changes = changes[topic]
+			r.Topics[i].Findings = changes[topic]
+			r.Topics[i].Changes = consumers.Texts(changes[topic])
 		}
 	}
 }

@@ -38,6 +38,8 @@ import (
 type Round struct {
 	// OfSet trusts those answers for a migration that they show as healthy and copying.
 	OfSet bool
+	// OmitsLeftBehind is that of [answers.Shared].
+	OmitsLeftBehind bool
 	// Stores, if not nil, holds the state topics from one round to the next.
 	Stores *Stores
 
@@ -238,6 +240,7 @@ func (r *Round) read(ctx context.Context, s *Session, at *site, servers answers.
 	if err := s.DialService(ctx); err != nil {
 		return nil, err
 	}
+	servers.OmitsLeftBehind = r.OmitsLeftBehind
 	return s.status(ctx, servers, r.OfSet)
 }
 

@@ -29,6 +29,8 @@ type Shared struct {
 	FlinkErr   error
 	// Down describes the Kafka clusters and the Connect cluster that have not answered.
 	Down []string
+	// OmitsLeftBehind leaves out the topics that an earlier rollback has left without a copy.
+	OmitsLeftBehind bool
 
 	// Pace, if not nil, is the read limit of all migrations together.
 	Pace *proof.Pace

@@ -29,3 +29,9 @@ func judgeLeftBehind(s *service.Snapshot, f *Facts) {
 			"which continues where the rollback has stopped. If it needs no copy, add this waiver under accept: {check: %[2]s, scope: %[1]s, by: NAME, reason: WHY}", name, checkid.ConnectorTopicRemoved)
 	}
 }
+
+// OmitLeftBehind judges the copy again, without those topics.
+func (s *Status) OmitLeftBehind() {
+	s.Found = slices.DeleteFunc(s.Found, func(p Problem) bool { return p.Kind == LeftBehind })
+	s.Verdict = Judge(s.Facts)
+}

@@ -94,6 +94,19 @@ func TestStatus_RecreatesAConnectorThatWasDeletedInARollback(t *testing.T) {
 	})
 }
 
+func TestStatus_WaitsForARollbackToStopTheConnector(t *testing.T) {
+	afterCutover(t, func(l *life) {
+		rebalance := l.worker.Inject(connecttest.Rebalance{Requests: connecttest.Requests{Path: "/connectors/copy/stop"}})
+		time.AfterFunc(8*time.Second, rebalance.Remove)
+		stage := make(chan migration.Stage, 1)
+		time.AfterFunc(4*time.Second, func() { stage <- l.status().Stage })
+		l.beginRollback()
+		if got := <-stage; got != migration.StageRollingBack && got != migration.StageRolledBack {
+			t.Errorf("got the stage %s, want that of the rollback", got)
+		}
+	})
+}
+
 func TestRollback_KeepsTheConnectorIfATopicOfTheJobWasDeleted(t *testing.T) {
 	afterCutover(t, func(l *life) {
 		l.must(l.source.DeleteTopic("payments"))

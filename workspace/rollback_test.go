@@ -1,0 +1,157 @@
+package workspace_test
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/advice"
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
+	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/workspace"
+)
+
+// writeAt writes one record with a timestamp to partition 0 of orders on each cluster.
+func (s *service) writeAt(at time.Time, clusters ...*kfake.Cluster) {
+	for _, c := range clusters {
+		client, err := kgo.NewClient(kgo.SeedBrokers(c.ListenAddrs()...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		s.must(err)
+		s.t.Cleanup(client.Close)
+		s.must(client.ProduceSync(s.t.Context(), &kgo.Record{Topic: "orders", Value: fmt.Append(nil, at), Timestamp: at}).FirstErr())
+	}
+}
+
+func wantText(t *testing.T, got string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(got, part) {
+			t.Errorf("got %q, want %q in it", got, part)
+		}
+	}
+}
+
+func TestStatus_SaysWhetherTheJobCopiesAfterARollback(t *testing.T) {
+	t.Parallel()
+	s := newService(t, settest.Start(t), "orders")
+	s.Idle("orders")
+	s.prove()
+	back, err := s.open().Rollback(t.Context(), rollbackTo(filepath.Join(t.TempDir(), "new")))
+	s.must(err)
+	if proof, err := s.open().Watch(t.Context(), workspace.WatchOptions{}); proof == nil || !errors.Is(err, migration.ErrNoProgress) {
+		t.Errorf("the watch gives %v, want a proof, and the error that nothing copies", err)
+	}
+	entries := session.History(s.stateDir()).Entries
+	stop := entries[slices.IndexFunc(entries, func(e journal.Entry) bool { return e.Act == journal.OpStop && e.Phase == journal.PhaseDone })]
+	for range 2 { // with and without the journal
+		status := s.expect(migration.StageHandedBack, migration.ExitNoProgress, "")
+		wantText(t, status.Next.Why, back.Savepoint.Location)
+		wantText(t, status.Err().Error(), "since "+offsetmap.At(stop.At).String())
+		s.loseState()
+	}
+
+	s.writeAt(time.Now().Add(-time.Hour), s.Source, s.Target)
+	wantText(t, fmt.Sprint(s.expect(migration.StageHandedBack, 0, "").Why), "may run elsewhere")
+	s.writeAt(time.Now().Add(-time.Hour/2), s.Source)
+	wantText(t, s.expect(migration.StageHandedBack, migration.ExitNoProgress, "").Next.Why, "latest checkpoint")
+
+	s.DeleteTopic(s.Target, statetopic.Default)
+	_, err = s.open().Watch(t.Context(), workspace.WatchOptions{})
+	wantText(t, strings.Join(advice.Of(err).Command, " "), "update --dry-run")
+}
+
+func TestSet_Status_FailsAfterARollbackBeforeTheStart(t *testing.T) {
+	t.Parallel()
+	s := &service{Env: settest.Start(t), t: t}
+	s.flink, s.path = s.AddMigration("orders")
+	s.ReplaceUntil(s.path, migration.StageApplied)
+	_, err := s.open().Rollback(t.Context(), workspace.RollbackOptions{})
+	s.must(err)
+	rows, err := s.Set.Status(t.Context())
+	if !errors.Is(err, migration.ErrNoProgress) {
+		t.Fatalf("got %v and %+v, want the error that nothing copies", err, rows[0].Value)
+	}
+	wantText(t, rows[0].Value.Next.Why, "start the old job from savepoint "+rows[0].Value.Savepoint)
+	s.must(s.flink.Restore(t.Context(), rows[0].Value.Savepoint))
+	s.expect(migration.StageRolledBack, 0, "")
+}
+
+func TestRollback_DeletesTheTrialOfAKilledCutover(t *testing.T) {
+	t.Parallel()
+	s := &service{Env: settest.Start(t), t: t}
+	_, s.path = s.AddMigration("orders")
+	draft, err := s.open().DryRun(t.Context())
+	s.must(err)
+	deletes := s.Worker.Inject(connecttest.Answer{Requests: connecttest.Requests{Method: "DELETE"}, Status: 400})
+	_, err = s.open().Cutover(t.Context(), workspace.CutoverOptions{Approval: migration.Approval{Digest: draft.Digest, By: "li"}})
+	wantText(t, fmt.Sprint(err), "delete the temporary connector")
+	deletes.Remove()
+
+	_, err = s.open().Rollback(t.Context(), workspace.RollbackOptions{})
+	wantText(t, fmt.Sprint(err), "nothing to roll back")
+	workers, err := connectrest.New(s.Worker.URL)
+	s.must(err)
+	defer workers.CloseIdleConnections()
+	if left, err := workers.ListConnectors(t.Context()); err != nil || len(left) > 0 {
+		t.Errorf("the worker has %v, with the error %v; want no connector", left, err)
+	}
+}
+
+func TestRollback_LeavesOutADeletedTopicWithAWaiver(t *testing.T) {
+	t.Parallel()
+	s := &service{Env: settest.Start(t), t: t}
+	s.AddTopic("refunds")
+	s.CreateTopic(s.Target, "refunds")
+	s.flink, s.path = s.AddMigration("orders", func(c *flinktest.Config) { c.Topics = append(c.Topics, "refunds") })
+	s.cutOver()
+	s.Idle("refunds")
+	s.prove()
+	s.DeleteTopic(s.Source, "refunds")
+	options := rollbackTo(filepath.Join(t.TempDir(), "new"))
+	_, err := s.open().Rollback(t.Context(), options)
+	wantText(t, fmt.Sprint(err), "was not stopped", "rollback/topic-deleted refunds")
+
+	s.must(s.open().Waive(offsetmap.Acceptance{Check: "rollback/topic-deleted", Scope: "refunds", By: "li", Reason: "it is retired"}))
+	back, err := s.open().Rollback(t.Context(), options)
+	s.must(err)
+	if topics := back.Offsets.Topics(); !slices.Equal(topics, []string{"orders"}) {
+		t.Errorf("the rollback offsets have %q, want only orders", topics)
+	}
+	bundle, err := s.open().Evidence("")
+	s.must(err)
+	_, err = bundle.Audit()
+	s.must(err)
+}
+
+func TestRollbackChoices_NamesAddedTopicsAndNoRepairOfRemovedOnes(t *testing.T) {
+	t.Parallel()
+	s := newService(t, settest.Start(t), "orders")
+	s.AddTopic("payments")
+	s.edit("topics", "payments")
+	s.waiveBlocking(migration.UpdateOptions{}, "connector/topic-removed")
+	s.apply()
+	s.DeleteTopic(s.Target, "orders")
+	choices, err := s.open().RollbackChoices(t.Context())
+	s.must(err)
+	wantText(t, fmt.Sprint(choices.Findings), "rollback/proof-failed", "payments: an update has added this topic")
+	if choices.Repairable {
+		t.Error("the choices advise a repair of a topic that the connector does not select")
+	}
+	options := rollbackTo("")
+	options.Form = journal.FormOldSavepoint
+	_, err = s.open().Rollback(t.Context(), options)
+	s.must(err)
+}
