@@ -152,8 +152,8 @@ func TestCutoverNamesATaskThatHasNotStarted(t *testing.T) {
 	setup := f.setup()
 	setup.Tasks = 2
 	f.initialize(setup)
+	f.Worker.Inject(connecttest.HideTask{ID: 1})
 	_, err := f.open(skippingClock(200*time.Millisecond, func() {})).Cutover(t.Context(), duringPause(func() {
-		f.Worker.Inject(connecttest.HideTask{ID: 1}) // earlier, it would fail the trial
 		f.must(f.Produce(t.Context(), 1))
 	}))
 	f.wantError(err, migration.ErrNoProgress, "only 1 of 2 tasks of connector copy-orders runs: task 1 has not started")

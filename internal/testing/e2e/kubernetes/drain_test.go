@@ -23,7 +23,7 @@ func TestApply_ADrainHaltsAndContinuesByItsHints(t *testing.T) {
 
 	r.set("orders", "{accept: [], rollback: {by: li}}")
 	r.run("orders rollback", fails+3, "!start the Flink job")
-	r.follow(r.awaitStatus("orders.rollback", "do not start Flink yet", waiver, "attempt: 2.*to wait again"))
+	r.follow(r.awaitStatus("orders.rollback", "the connector was not stopped", waiver, "attempt: 2.*to wait again"))
 	r.set("orders", accept)
 	r.rollBack("orders", flink)
 }
