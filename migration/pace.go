@@ -32,7 +32,9 @@ type Pace struct {
 	SecondsLeft int64 `json:"secondsLeft,omitempty"`
 	// Task is set if one task falls behind, although the total does not. The lag and the rates are then that task's.
 	Task *int `json:"task,omitempty"`
-	// Unmeasured lists the shared target topics that are left out, because their newest records are all other producers'.
+	// Unmeasured is empty.
+	//
+	// Deprecated: every topic is measured.
 	Unmeasured []string `json:"unmeasured,omitempty"`
 }
 
@@ -61,9 +63,6 @@ func (p *Pace) String() string {
 		}
 		sentences = append(sentences, fmt.Sprintf("It copied about %s a second, and its source received %s.",
 			english.Count(capacity.About(p.CopyRate), "record"), received))
-	}
-	if len(p.Unmeasured) > 0 {
-		sentences = append(sentences, "The lag of "+english.Few(p.Unmeasured)+" is not known, because other producers write too much there.")
 	}
 	return strings.Join(sentences, " ")
 }
@@ -115,8 +114,6 @@ func (m *Migration) MeasurePace(ctx context.Context, plan *offsetmap.Plan, proof
 	if err != nil {
 		return nil, fmt.Errorf("measure the lag: %w", err)
 	}
-	pace.Unmeasured = meter.shared.unmeasured()
-	pace.CaughtUp = pace.CaughtUp && len(pace.Unmeasured) == 0
 	if pace.CaughtUp && pace.CopyRate > 0 && pace.SourceRate == 0 { // a short measurement can fall between a producer's batches
 		pace.SourceRate = meter.sourceRateSincePlan()
 	}

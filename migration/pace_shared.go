@@ -7,11 +7,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/base/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/base/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread/peek"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/service/lag"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -31,15 +31,13 @@ type sharedPartition struct {
 	first, next int64
 	// searched is the target offset below which there is no copy of a later record.
 	searched int64
-	// isUnsure says that the last search has found no copy, and has not reached that offset.
-	isUnsure bool
 }
 
 // add adds a partition. Its proof is the zero value if there is none.
-func (meter *sharedMeter) add(row offsetmap.Row, proof PartitionProof, targetStart offsetmap.NextOffset, task int) {
+func (meter *sharedMeter) add(row offsetmap.Row, proven PartitionProof, targetStart offsetmap.NextOffset, task int) {
 	p := &sharedPartition{Row: row, task: task}
 	p.first, _ = row.Next.Value()
-	p.next = p.first + proof.Copied
+	p.next = p.first + proven.Copied
 	p.searched, _ = targetStart.Value()
 	meter.partitions = append(meter.partitions, p)
 }
@@ -80,52 +78,65 @@ func (meter *sharedMeter) sample(ctx context.Context) (map[int]paceCounts, error
 	})
 	for _, p := range meter.partitions {
 		counts := paceCounts{written: due[p.Topic].Log(p.Partition).End - p.first, copied: p.next - p.first}
-		if p.isUnsure {
-			counts.copied = counts.written
-		}
 		counts.lag = max(counts.written-counts.copied, 0)
 		tasks[p.task] = tasks[p.task].plus(counts)
 	}
 	return tasks, err
 }
 
-// mostSharedRecords limits the search of a target partition to which other producers write much.
-const mostSharedRecords = 20 * lag.NewestRecords
-
-// advance moves to the first source record without a copy.
+// advance moves to the first source record without a copy. The target's newest records usually show it.
 func (p *sharedPartition) advance(ctx context.Context, source, target peek.Log) error {
-	isBusy := target.End-p.searched > lag.NewestRecords
 	search := lag.Search{Source: source, Target: target, From: p.next, Records: lag.NewestRecords}
 	next, found, err := search.AfterLastCopy(ctx)
-	if !found && isBusy && p.next < source.End {
-		search.Records = mostSharedRecords
-		next, found, err = search.AfterLastCopy(ctx)
-	}
 	if err != nil && !errors.Is(err, peek.ErrBound) {
 		return err
 	}
-	isComplete := err == nil && !isBusy
 	p.next = max(p.next, next)
+	if found && err == nil {
+		p.searched = target.End
+	}
+	for p.next < source.End && p.searched < target.End {
+		if err := p.matchNext(ctx, source, target); err != nil {
+			return err
+		}
+	}
+	p.searched = target.End
 	waiting, err := source.First(ctx, p.next)
+	if err == nil && waiting == nil { // at most transaction markers and aborted records are left
+		p.next = max(p.next, source.End)
+	}
+	return err
+}
+
+// matchNext reads the source's next records, and searches the rest of the target until it has found their copies.
+func (p *sharedPartition) matchNext(ctx context.Context, source, target peek.Log) error {
+	type original struct {
+		offset  int64
+		content proof.Print
+	}
+	content := peek.Content(proof.Stamped) // the target may set its own timestamps
+	var waiting []original
+	end := min(p.next+lag.NewestRecords, source.End)
+	err := source.Scan(ctx, p.next, end, func(r *kgo.Record) bool {
+		waiting = append(waiting, original{r.Offset, content(r)})
+		return true
+	})
+	if err == nil && len(waiting) > 0 {
+		err = target.Scan(ctx, p.searched, target.End, func(r *kgo.Record) bool {
+			p.searched = r.Offset + 1
+			if content(r) == waiting[0].content {
+				waiting = waiting[1:]
+			}
+			return len(waiting) > 0
+		})
+	}
 	if err != nil {
 		return err
 	}
-	if waiting == nil { // at most transaction markers and aborted records are left
-		p.next = max(p.next, source.End)
-	}
-	p.isUnsure = waiting != nil && !found && !isComplete
-	if !p.isUnsure {
+	p.next = end
+	if len(waiting) > 0 {
+		p.next = waiting[0].offset
 		p.searched = target.End
 	}
 	return nil
-}
-
-// unmeasured returns the target topics whose lag the last sample does not show.
-func (meter *sharedMeter) unmeasured() (topics []string) {
-	for _, p := range meter.partitions {
-		if p.isUnsure {
-			topics = append(topics, p.TargetTopic)
-		}
-	}
-	return collect.SortedUnique(topics)
 }

@@ -37,21 +37,23 @@ func TestSharedMeter_CountsOnlyCopies(t *testing.T) {
 	}
 	row := offsetmap.Row{TopicPartition: partitionOf("from", 0), TargetTopic: "to"}
 	meter := sharedMeter{source: client, target: client, partitions: []*sharedPartition{{Row: row}}}
-	want := func(when string, lag int64, unmeasured int) {
+	want := func(when string, lag int64) {
 		t.Helper()
-		if tasks, err := meter.sample(t.Context()); err != nil || tasks[0].lag != lag || len(meter.unmeasured()) != unmeasured {
-			t.Errorf("%s: got %+v, %q and %v; want a lag of %d and %d unmeasured topics", when, tasks, meter.unmeasured(), err, lag, unmeasured)
+		if tasks, err := meter.sample(t.Context()); err != nil || tasks[0].lag != lag {
+			t.Errorf("%s: got %+v and %v; want a lag of %d", when, tasks, err, lag)
 		}
 	}
 
-	write("from", "order", 0, 10)
+	const orders = lag.NewestRecords + 10
+	write("from", "order", 0, orders)
 	write("to", "order", 0, 4)
 	write("to", "local", 0, 50)
-	want("in a stall", 6, 0)
+	want("in a stall", orders-4)
 	write("to", "local", 0, lag.NewestRecords+1)
-	want("after many records of another producer", 6, 0)
-	write("to", "local", 0, mostSharedRecords)
-	want("after more records than are searched", 0, 1)
-	write("to", "order", 4, 10)
-	want("after the last copy", 0, 0)
+	want("after many records of another producer", orders-4)
+	write("to", "order", 4, orders-3)
+	write("to", "local", 0, 20*lag.NewestRecords+1)
+	want("if the copies are far from the target's end", 3)
+	write("to", "order", orders-3, orders)
+	want("after the last copy", 0)
 }
