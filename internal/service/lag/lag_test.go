@@ -3,6 +3,7 @@ package lag
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 	"strconv"
@@ -35,6 +36,8 @@ type world struct {
 	source, target service.Cluster
 	now            time.Time
 	eventAge       time.Duration // of the source's timestamps
+	foreignAge     time.Duration // of the other producer's timestamps
+	key            []byte        // of every source record
 	rates          rates
 
 	records           []kgo.Record
@@ -53,7 +56,7 @@ func (w *world) startCluster(retention time.Duration) service.Cluster {
 	w.must(err)
 	w.t.Cleanup(cluster.Close)
 	w.must(cluster.CreateTopic(orders.Topic, 1, map[string]string{"retention.ms": strconv.FormatInt(retention.Milliseconds(), 10)}))
-	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.ProducerLinger(0))
+	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	w.must(err)
 	w.t.Cleanup(client.Close)
 	return service.Cluster{Admin: kadm.NewClient(client), Client: client}
@@ -66,7 +69,7 @@ func (w *world) sleep(ctx context.Context, d time.Duration) error {
 		w.now = w.now.Add(time.Second)
 		for i := range w.rates.written {
 			at := w.now.Add(time.Duration(i-w.rates.written)*time.Millisecond - w.eventAge)
-			r := kgo.Record{Topic: orders.Topic, Value: fmt.Append(nil, len(w.records)), Timestamp: at}
+			r := kgo.Record{Topic: orders.Topic, Key: w.key, Value: fmt.Append(nil, len(w.records)), Timestamp: at}
 			w.records = append(w.records, r)
 			source = append(source, &r)
 		}
@@ -75,7 +78,7 @@ func (w *world) sleep(ctx context.Context, d time.Duration) error {
 			w.copied++
 		}
 		for range w.rates.foreign {
-			target = append(target, &kgo.Record{Topic: orders.Topic, Value: []byte("foreign"), Timestamp: w.now})
+			target = append(target, &kgo.Record{Topic: orders.Topic, Value: []byte("foreign"), Timestamp: w.now.Add(-w.foreignAge)})
 		}
 		if w.now.Sub(noon)%time.Minute == 0 {
 			w.committed = w.copied
@@ -103,6 +106,7 @@ func (w *world) measure(waivers ...offsetmap.Acceptance) []Wait {
 		Live:      connectrest.Config{mm2config.KeySourceAlias: "east"},
 		Record:    statetopic.Record{Topics: map[string]statetopic.Topic{orders.Topic: {Target: orders.Topic}}},
 	}
+	s.Log = slog.New(slog.DiscardHandler)
 	var err error
 	s.SourceCluster, err = kafkaread.Topics(ctx, w.source.Admin)
 	w.must(err)
@@ -148,6 +152,23 @@ func TestMeasure(t *testing.T) {
 				t.Errorf("got the waits %v, want %v", got, tt.want)
 			}
 		})
+	}
+}
+
+func TestMeasure_AwaitsACommitIfTheBacklogOfASharedTopicIsTooLargeToSearch(t *testing.T) {
+	for copied, want := range map[int][]Wait{0: {Stuck}, 5: nil} {
+		w := startWorld(t, 24*time.Hour, time.Hour)
+		w.foreignAge = 2 * time.Hour
+		w.key = make([]byte, 400<<10)
+		w.rates = rates{written: 5, copied: copied}
+		w.must(w.sleep(t.Context(), 10*time.Second))
+		w.rates = rates{foreign: NewestRecords}
+		w.must(w.sleep(t.Context(), time.Second))
+		w.committed = 5 * 70 // all records before the large ones
+		w.rates = rates{foreign: 1}
+		if got := w.measure(offsetmap.SharedTarget(orders.Topic)); !slices.Equal(got, want) {
+			t.Errorf("with %d copies a second, got the waits %v, want %v", copied, got, want)
+		}
 	}
 }
 

@@ -2,10 +2,13 @@ package lag
 
 import (
 	"context"
+	"errors"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread/peek"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/service"
@@ -33,6 +36,7 @@ func locate(ctx context.Context, s *service.Snapshot, q *Queue, target peek.Log)
 	mayAlterRecords := s.Unverified && s.Live["transforms"] != ""
 	switch {
 	case err != nil:
+		q.isTooLong = errors.Is(err, peek.ErrBound)
 	case found:
 		q.Next = max(q.Next, next)
 		q.coarse = false
@@ -40,6 +44,34 @@ func locate(ctx context.Context, s *service.Snapshot, q *Queue, target peek.Log)
 	case isDue && !mayAlterRecords: // the newest records are all another producer's
 		q.coarse = false
 	}
+}
+
+// withoutCommit waits for Connect's next commit if only that can show whether the late queues are stalled.
+// It returns those queues as unchanged, unless one of their offsets moves.
+func withoutCommit(ctx context.Context, s *service.Snapshot, late []*Queue) (unchanged []change) {
+	const pause = 2 * time.Second
+	late = collect.Without(late, func(q *Queue) bool { return !q.isTooLong || waited(s, q) < stuckAfter })
+	if len(late) == 0 {
+		return nil
+	}
+	s.LogWait(ctx, "Connect to commit its offsets", commitInterval)
+	for range commitInterval / pause {
+		if s.Sleep(ctx, pause) != nil {
+			return nil
+		}
+		stored, err := s.ReadOffsets(ctx)
+		if err != nil {
+			late[0].err = err
+			return nil
+		}
+		if slices.ContainsFunc(late, func(q *Queue) bool { return service.ValueOf(stored[q.TopicPartition].Next()) > q.Next }) {
+			return nil
+		}
+	}
+	for _, q := range late {
+		unchanged = append(unchanged, change{q, q.Backlog, q.Backlog, waited(s, q)})
+	}
+	return unchanged
 }
 
 // A Search finds out how far a source partition is copied to a shared target partition.

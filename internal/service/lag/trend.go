@@ -162,6 +162,9 @@ func sampleTwice(ctx context.Context, s *service.Snapshot, late []*Queue) (chang
 			return false
 		})
 	}
+	if len(changes) == 0 {
+		return withoutCommit(ctx, s, late)
+	}
 	return changes
 }
 
