@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -44,6 +45,18 @@ func (s *Snapshot) CopiedRecords(ctx context.Context, t *Topic, from map[int32]s
 		}
 	}
 	return copied, err
+}
+
+// HasNewest reports whether a sample shows a copy of the source's newest record. An idle copier shows in no other way.
+func (s *Snapshot) HasNewest(ctx context.Context, t *Topic) (bool, error) {
+	originals, targets, err := s.Sample(ctx, t, nil, offsetmap.ReadUncommitted)
+	if err != nil || len(originals) == 0 {
+		return false, err
+	}
+	newest := slices.MaxFunc(originals, func(a, b *sample.Record) int { return cmp.Or(sample.ByTime(a, b), cmp.Compare(a.Offset, b.Offset)) })
+	_, consecutive := sample.LooseCopies(originals, targets)
+	hasLooseCopy := slices.ContainsFunc(consecutive, func(p sample.Pair) bool { return p.Original == newest })
+	return hasLooseCopy || sample.NewIndex(targets, sample.Timestamp|sample.Key).Has(newest), nil
 }
 
 // Sample samples a topic and its target after the given positions, which may be nil.

@@ -82,17 +82,23 @@ func (u *updater) checkSharedTargets(ctx context.Context, topics []*service.Topi
 	return found, nil
 }
 
-// checkOtherCopier blocks a new copy if a shared target has received copies since it had the given end offsets.
+// checkOtherCopier blocks a new copy if a shared target has received copies since it had the given end offsets,
+// or if its copier has nothing left to copy.
 func (u *updater) checkOtherCopier(ctx context.Context, t *service.Topic, ends map[offsetmap.TopicPartition]int64) ([]offsetmap.Finding, error) {
 	from := map[int32]statetopic.Position{}
 	for _, partition := range t.TargetTopic.Partitions {
 		from[partition] = statetopic.Position{Target: ends[t.TargetOf(partition)]}
 	}
-	if hasCopies, err := u.HasCopies(ctx, t, from, offsetmap.ReadUncommitted); !hasCopies {
+	hasCopier, err := u.HasCopies(ctx, t, from, offsetmap.ReadUncommitted)
+	if err == nil && !hasCopier {
+		hasCopier, err = u.HasNewest(ctx, t)
+	}
+	if !hasCopier {
 		return nil, err
 	}
 	return []offsetmap.Finding{waivable(checkid.TargetOtherWriters, t.Target+sharing.Twice,
-		"topic %s on the target is already receiving the records of %s, and the connector would duplicate them: replace their producer with a cutover. "+
+		"topic %s on the target is already receiving the records of %s, or has the newest one: if their producer still runs, "+
+			"the connector would duplicate its copies, so replace it with a cutover. "+
 			"If you stop it instead, a start at latest skips the records since that stop",
 		t.Target, t.Name)}, nil
 }

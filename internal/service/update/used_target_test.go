@@ -88,6 +88,14 @@ func TestRun_FindsAnotherCopierOfASharedTopicBeforeACopyFromLatest(t *testing.T)
 		}
 		w.wantBlocks(receiving(virtual.Numbered("local", 50)), "")
 		w.wantBlocks(receiving(records[100:]), "target/other-writers orders:twice")
+		w.wantBlocks(receiving(nil), "target/other-writers orders:twice") // the copier is idle
+
+		time.Sleep(time.Minute)
+		records = virtual.Numbered("later order", 50)
+		w.Produce(w.Source, records, 0)
+		w.wantBlocks(receiving(nil), "") // it has stopped
+		w.Produce(w.Target, records, time.Second)
+		w.wantBlocks(receiving(nil), "target/other-writers orders:twice") // an idle one has set new timestamps
 	})
 }
 
