@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"sync"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
@@ -73,9 +74,15 @@ func (m *Migration) ownedEvidence(ctx context.Context, job flinkrest.Job, stop *
 		asking, cancel := m.untilRemoval(ctx, state)
 		defer cancel()
 		var invalid error
-		if e, invalid = m.askFlink(asking, job, stop); errors.Is(context.Cause(asking), errJobManagerRemoved) {
+		e, invalid = m.askFlink(asking, job, stop)
+		isGone := errors.Is(context.Cause(asking), errJobManagerRemoved)
+		if isBeingRemoved := state.Savepoint != "" && !state.JobManagerStays; isBeingRemoved && hasUnknownHost(e) {
+			isGone = m.awaitRemoval(ctx)
+		}
+		if isGone {
 			return m.ownedEvidence(ctx, job, stop)
-		} else if invalid != nil {
+		}
+		if invalid != nil {
 			return e, invalid
 		}
 	}
@@ -92,8 +99,7 @@ func (m *Migration) untilRemoval(ctx context.Context, state flinkoperator.State)
 	var watching sync.WaitGroup
 	if state.Savepoint != "" {
 		watching.Go(func() {
-			_ = m.operator.AwaitRemoval(ctx) // it also returns for other reasons, so the state decides
-			if now, _ := m.operator.State(ctx); now.JobManagerGone {
+			if m.awaitRemoval(ctx) {
 				cancel(errJobManagerRemoved)
 			}
 		})
@@ -102,6 +108,20 @@ func (m *Migration) untilRemoval(ctx context.Context, state flinkoperator.State)
 		cancel(nil)
 		watching.Wait()
 	}
+}
+
+// awaitRemoval waits for the operator to remove the JobManager, and reports whether it has.
+func (m *Migration) awaitRemoval(ctx context.Context) bool {
+	_ = m.operator.AwaitRemoval(ctx) // it also returns for other reasons, so the state decides
+	now, _ := m.operator.State(ctx)
+	return now.JobManagerGone
+}
+
+// hasUnknownHost reports whether the JobManager's DNS name was not found. The client hardly retries such a
+// request, and the JobManager's Service can be deleted long before the resource says so.
+func hasUnknownHost(e flinkrest.Evidence) bool {
+	dns, failed := errors.AsType[*net.DNSError](errors.Join(e.Server.Err(), e.Job.Err(), e.Namesakes.Err(), e.Vertices.Err(), e.Checkpoints.Err()))
+	return failed && dns.IsNotFound
 }
 
 // jobComesFromOperator reports whether only the resource names the job.

@@ -9,6 +9,7 @@ import (
 	"io"
 	"log/slog"
 	"maps"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -18,10 +19,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/kubelab"
 	"github.com/flinkmm2/flinkmm2/kube/kubeclient"
@@ -386,6 +389,63 @@ func TestFlinkOperator_StartsIfTheJobManagerIsRemovedDuringTheChecks(t *testing.
 	j.operator.stop()
 	_, err = w.Cutover(t.Context(), workspace.CutoverOptions{ConfirmPlan: func(_ context.Context, halted *migration.CutoverResult) (migration.Approval, error) {
 		exitsNext.Store(true)
+		return migration.Approval{Digest: halted.Plan.Digest, By: "ana"}, nil
+	}})
+	must(t, err)
+	must(t, j.CheckCopy(t.Context()))
+}
+
+// A serviceClient reaches a JobManager through a Service. It calls afterFailure once it has given up.
+type serviceClient struct {
+	*flinkrest.Client
+	isDeleted    unlessDeleted
+	afterFailure func()
+}
+
+// unlessDeleted is a transport that finds no host once it returns true.
+type unlessDeleted func() bool
+
+func (isDeleted unlessDeleted) RoundTrip(r *http.Request) (*http.Response, error) {
+	if isDeleted() {
+		return nil, &net.DNSError{Err: "no such host", Name: r.URL.Host, IsNotFound: true}
+	}
+	return http.DefaultTransport.RoundTrip(r)
+}
+
+func (c *serviceClient) Evidence(ctx context.Context, job flinkrest.Job) (flinkrest.Evidence, error) {
+	e, err := c.Client.Evidence(ctx, job)
+	if errors.Is(e.Job.Err(), flinkrest.ErrUnreachable) {
+		c.afterFailure()
+	}
+	return e, err
+}
+
+func (c *serviceClient) EvidenceAfter(ctx context.Context, job flinkrest.Stopped) (flinkrest.Evidence, error) {
+	e, err := c.Client.EvidenceAfter(ctx, job)
+	if c.isDeleted() {
+		c.afterFailure()
+	}
+	return e, err
+}
+
+func TestFlinkOperator_StartsIfTheServiceIsDeletedBeforeTheResourceSaysSo(t *testing.T) {
+	t.Parallel()
+	j := startOwnedJob(t, flinkDeployments)
+	service := &serviceClient{
+		isDeleted: func() bool {
+			return j.operator.resource(t).Spec.Config["kubernetes.operator.jm-deployment.shutdown-ttl"] != ""
+		},
+		afterFailure: sync.OnceFunc(func() { j.operator.control(t, 200*time.Millisecond, j.operator.reconcile) }),
+	}
+	var err error
+	service.Client, err = flinkrest.New(j.Flink, flinkrest.WithTransport(service.isDeleted))
+	must(t, err)
+	j.options.Steps = append(j.options.Steps, migration.WithFlink(service, flinkrest.Job{}))
+	w := j.open(t)
+	must(t, j.operator.patch(t.Context(), "spec: {job: {state: suspended, upgradeMode: savepoint}}"))
+	j.operator.round(t)
+	j.operator.stop()
+	_, err = w.Cutover(t.Context(), workspace.CutoverOptions{ConfirmPlan: func(_ context.Context, halted *migration.CutoverResult) (migration.Approval, error) {
 		return migration.Approval{Digest: halted.Plan.Digest, By: "ana"}, nil
 	}})
 	must(t, err)
