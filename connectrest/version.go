@@ -40,8 +40,8 @@ var confluentMark = regexp.MustCompile(`-(?:ccs|ce)(?:[.\-+_]|$)`)
 //
 // Confluent Platform has its own numbering, marked by a suffix: "7.6.1-ccs" and
 // "7.6.1-ce" are treated as Kafka 3.6.0. The mapping follows Confluent's
-// interoperability table: 5.x = 2.x, 6.x = 2.(x+6), 7.x = 3.x, 8.x = 4.x. Without the
-// suffix, a major version above 4 is rejected. Otherwise 7.5 would count as newer than
+// interoperability table: 5.x = 2.x, 6.x = 2.(x+6), 7.x = 3.x, 8.x = 4.x, and 9.x is taken as 5.x. Without the
+// suffix, a major version above 5 is rejected. Otherwise 7.5 would count as newer than
 // 3.7, although it is older.
 //
 // For any other string, ParseVersion returns [ErrVersion] and an unknown Version that
@@ -63,14 +63,14 @@ func ParseVersion(s string) (Version, error) {
 		case 6:
 			v.major = 2
 			v.minor = v.minor + 6
-		case 7, 8:
+		case 7, 8, 9:
 			v.major -= 4
 		default:
 			return Version{text: s}, fmt.Errorf("%w: %q is a Confluent Platform release that this package does not know", ErrVersion, s)
 		}
 		v.patch = 0
-	} else if v.major > 4 {
-		return Version{text: s}, fmt.Errorf("%w: %q: there is no Apache Kafka %d", ErrVersion, s, v.major)
+	} else if v.major > 5 {
+		return Version{text: s}, fmt.Errorf("%w: %q may be a Confluent Platform release without its suffix", ErrVersion, s)
 	}
 	v.known = true
 	return v, nil
