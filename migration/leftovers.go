@@ -143,6 +143,11 @@ func (m *Migration) offsetsInRecord(ctx context.Context, topic string) (string, 
 	c, done := m.inService(nil, m.readJournal(ctx))
 	defer done()
 	record, err := c.ReadRecord(ctx)
+	return digestOfEnds(record, topic), err
+}
+
+// digestOfEnds returns the digest of the offsets at which a topic's copy has stopped.
+func digestOfEnds(record statetopic.Record, topic string) string {
 	offsets := history.Offsets{}
 	for partition, end := range record.Topics[topic].Ends {
 		if end.Source > 0 {
@@ -151,7 +156,7 @@ func (m *Migration) offsetsInRecord(ctx context.Context, topic string) (string, 
 			offsets[partitionOf(topic, partition)] = write.Result()
 		}
 	}
-	return engine.DigestByTopic(offsets)[topic], err
+	return engine.DigestByTopic(offsets)[topic]
 }
 
 // assumeCleared hides the leftovers from the probe of a draft, and returns the findings that announce their removal.

@@ -280,7 +280,7 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	question.Tolerates = m.toleratingMovedKeys(req.tolerates)
 	question.Earlier = earlierWaves(req.Earlier, facts)
 	later := m.readJournal(ctx)
-	question.OwnRuns = ownRuns(later, facts)
+	question.OwnRuns = m.ownRuns(ctx, later, facts)
 	question.EarlierFindings = earlierFindings(later, question.Earlier, req.Earlier, facts)
 	question.OtherActs = m.otherOperators(past, later)
 	question.Running = req.Running

@@ -6,8 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/steps/engine"
 	"github.com/flinkmm2/flinkmm2/internal/steps/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -112,8 +114,26 @@ func (o *observer) settledEarlier(past *history.View, seen engine.Observed) bool
 }
 
 // ownRuns returns what the journal explains about the connector's offsets and active topics.
-func ownRuns(past *history.View, f preflight.Facts) preflight.OwnRuns {
+// If the journal was lost after a rollback, the state topic takes its place.
+func (m *Migration) ownRuns(ctx context.Context, past *history.View, f preflight.Facts) preflight.OwnRuns {
 	connector := valueOf(f.Connector)
 	stored, _ := mirrorOffsets(connector.Config["source.cluster.alias"], valueOf(f.Stored)) // the check offsets/unknown reports a failure
-	return preflight.OwnRuns{Offsets: past.OwnOffsets(engine.DigestByTopic(stored.Offsets)), ActiveTopics: past.OwnActiveTopics()}
+	digests := engine.DigestByTopic(stored.Offsets)
+	own := preflight.OwnRuns{Offsets: past.OwnOffsets(digests), ActiveTopics: past.OwnActiveTopics()}
+	if past.LastResume != nil || len(own.Offsets) == len(digests) || !m.hasStateTopic() {
+		return own
+	}
+	c, done := m.inService(nil, past)
+	defer done()
+	record, _ := c.ReadRecord(ctx) // without it, offsets/skip blocks
+	if record.Phase != statetopic.Returned && record.Phase != statetopic.Cutover {
+		return own
+	}
+	for topic, digest := range collect.InOrder(digests) {
+		if digest == digestOfEnds(record, topic) {
+			own.Offsets = append(own.Offsets, topic)
+			own.ActiveTopics = append(own.ActiveTopics, record.Topics[topic].Target)
+		}
+	}
+	return own
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/base/program"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/flink/yarn"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/session"
@@ -145,9 +146,15 @@ func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path str
 		}
 	}
 	stopped := progress.Stop > 0
+	created := progress.Created
 	if fresh && generated {
 		var now statetopic.Discovered
-		now, found, err = d.discover(ctx, progress.Created)
+		returned := d.returnedConnector(ctx, progress)
+		created = cmp.Or(created, returned.Connector)
+		now, found, err = d.discover(ctx, created)
+		if err == nil && returned.Connector != "" && returned.Job != now.JobName {
+			err = hint.Usagef("connector %s belongs to job %s: choose another {set:Setup.Connector}", created, escape.Name(returned.Job))
+		}
 		switch running := found != nil && found.Assessment != nil; {
 		case err == nil:
 			known = now
@@ -179,8 +186,8 @@ func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path str
 	if err != nil {
 		return "", found, err
 	}
-	if fresh && progress.Created != "" && !stopped && !progress.Planned {
-		return path, found, d.reconfigure(ctx, path, progress)
+	if fresh && created != "" && !stopped && !progress.Planned {
+		return path, found, d.reconfigure(ctx, path, created, progress)
 	}
 	return path, found, nil
 }
@@ -232,7 +239,11 @@ func (d *Declaration) progress() history.Progress {
 		// The steps report a journal that cannot be read, and a rollback must still get its file.
 		return history.Progress{Started: true, Planned: true}
 	}
-	return past.Progress
+	progress := past.Progress
+	if past.Stop != nil && d.file.Connector.File == "" { // the cutover may have reused the connector of a lost journal
+		progress.Created = cmp.Or(progress.Created, past.Stop.Connector)
+	}
+	return progress
 }
 
 // setup returns the declaration as the input of [Init].
@@ -286,6 +297,9 @@ func (d *Declaration) discover(ctx context.Context, created string) (statetopic.
 		Job: f.Flink.Job, JobName: f.Flink.Name,
 		Connector: statetopic.Copy{Name: f.Connector.Name, Config: found.Connector.Config, Topics: f.Topics, Rename: f.Rename},
 	}
+	if !yarn.IsTrackingURL(setup.Flink) {
+		_, now.Application = yarn.SplitTrackingURL(f.Flink.REST)
+	}
 	if setup.ConnectorResource != "" {
 		now.Connector.Config = map[string]string{} // the resource holds it
 	}
@@ -294,8 +308,7 @@ func (d *Declaration) discover(ctx context.Context, created string) (statetopic.
 
 // reconfigure gives the config of a migration file to the STOPPED connector that a failed stop or a
 // rollback has left. The checks would refuse its earlier config.
-func (d *Declaration) reconfigure(ctx context.Context, path string, seen history.Progress) error {
-	created := seen.Created
+func (d *Declaration) reconfigure(ctx context.Context, path, created string, seen history.Progress) error {
 	m, err := config.Read(path)
 	if err != nil || m.Connector.Name != created || m.Connector.Resource != "" {
 		return err

@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/flink/yarn"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/steps/statedir"
@@ -213,6 +214,11 @@ func (d *Declaration) merged(known statetopic.Discovered, c statetopic.Copy) fie
 	if job := cmp.Or(d.file.Flink.Job, d.file.Flink.Name); known.Job != "" && (job == known.Job || job == known.JobName) {
 		f.set("flink", "job", known.Job)
 		f.set("flink", "name", known.JobName)
+	}
+	if rest := d.setup().Flink; known.Application != "" && rest != "" && !yarn.IsTrackingURL(rest) {
+		hosts, _ := yarn.Join(rest)
+		resourceManager, _ := yarn.SplitAddress(cmp.Or(hosts, rest))
+		f.set("flink", "rest", yarn.TrackingURL(resourceManager, known.Application))
 	}
 	return f
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/steps/history"
 	"github.com/flinkmm2/flinkmm2/internal/text/escape"
 	"github.com/flinkmm2/flinkmm2/kube"
 )
@@ -87,6 +88,24 @@ func (d *Declaration) existingIn(ctx context.Context, store *statetopic.Store) e
 		e.record = service.RecordOf(store, d.connectorName(), e.info.Config, service.VersionOf(nil))
 	}
 	return e
+}
+
+// returnedConnector returns the record of the declared connector if its topics were returned to Flink, and the
+// state directory was then lost. Otherwise the record is empty.
+func (d *Declaration) returnedConnector(ctx context.Context, progress history.Progress) (none statetopic.Record) {
+	if progress.Created != "" || d.file.Connector.Resource != "" {
+		return none
+	}
+	e := d.lookUp(ctx)
+	if e.record == nil || e.record.Phase != statetopic.Returned || e.isRunning() {
+		return none
+	}
+	for _, t := range e.record.Topics {
+		if t.LeftBehind || t.Removed { // a cutover needs the journal to clear these offsets
+			return none
+		}
+	}
+	return *e.record
 }
 
 // explainMissingJob returns an error that names the connector which has replaced the job, so that the job is not

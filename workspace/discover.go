@@ -73,8 +73,6 @@ func (n *initializer) findApplication(ctx context.Context) error {
 			"YARN may hide an application from a user without the permission VIEW_APP", english.Count(len(n.flinks), "Flink application"), n.Job)
 	case len(found) > 1:
 		return hint.Usagef("{set:Setup.Flink}: several YARN applications run job %q, so give the tracking URL of one: %s", n.Job, english.List(shown, 5))
-	case n.declared:
-		return hint.Usagef("{set:Setup.Flink}: give the tracking URL of the job's application: %s", shown[0])
 	}
 	n.Flink = found[0]
 	n.m.Flink.REST = found[0]

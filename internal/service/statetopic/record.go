@@ -209,6 +209,8 @@ type Discovered struct {
 	Connector Copy   `json:"connector"`
 	// JobResource is the job's resource of the Flink Kubernetes Operator, as it was declared.
 	JobResource string `json:"jobResource,omitempty"`
+	// Application is the job's YARN application, if only the ResourceManager was declared.
+	Application string `json:"application,omitempty"`
 	// Adopted says that the config was not generated, but taken from the running connector.
 	Adopted bool `json:"adopted,omitempty"`
 }

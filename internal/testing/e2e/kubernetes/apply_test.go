@@ -227,9 +227,11 @@ func TestApply_RollsBackInOneCommitAndCutsOverAgain(t *testing.T) {
 	r.rollBack("orders", flink)
 	r.rebuild()
 	r.follow(r.run("orders rollback", 0, "the topics were returned to Flink"))
-	r.run("orders draft", 2, "choose another connector.name")
-	r.set("orders", "connector: {name: orders-2}")
+	r.set("orders", "connector: {config: {tasks.max: 3}}")
 	r.approveDraft("orders")
+	r.awaitSetting("orders", "tasks.max", "3")
+	r.set("orders", "rollback: {by: li}")
+	r.rollBack("orders", flink)
 	r.CheckCopy("orders", r.Target, "orders")
 }
 
