@@ -2,7 +2,9 @@
 {{- define "flinkmm2.hasTopLevelJob" -}}
 {{- $v := .Values }}
 {{- $isUnnamed := and (kindIs "invalid" $v.flink) (or $v.approve $v.step (not $v.migrations)) }}
-{{- if or ($v.flink).job ($v.flink).resource $isUnnamed }}true{{ end }}
+{{- /* Helm replaces a removed flink with its default, so only the other values show that the migration is still there. */}}
+{{- $hasLostFlink := and (not $v.flink) (not $v.migrations) (or $v.approve $v.rollback $v.connector.name) }}
+{{- if or ($v.flink).job ($v.flink).resource $isUnnamed $hasLostFlink }}true{{ end }}
 {{- end }}
 
 {{/* Not empty if the release has a migration, or may still have the connector of a removed entry. */}}
@@ -51,12 +53,13 @@ Each also has "suffix" for the names of its objects, "prefix" for those of its f
   {{- $own := pick $v "flink" "attest" "accept" "acceptance" "topics" "rename" "sharedTargets" "positions" "boundary" "window" "drain" "connector" "generate" "source" }}
   {{- $_ := set $all "migration" (merge (dict "suffix" "" "prefix" "" "own" $own "replacesJob" (include "flinkmm2.replacesJob" (list $v $own))) (omit $v "migrations")) }}
 {{- else }}
+  {{- $orKeep := and (kindIs "map" $v.flink) (not $v.flink) | ternary ". If you have removed flink from a migration at the top level, write flink: null there instead" "" }}
   {{- range $key, $value := dict "approve" $v.approve "accept" $v.accept "acceptance" $v.acceptance "topics" $v.topics "rename" $v.rename "sharedTargets" $v.sharedTargets "positions" $v.positions
     "flink.name" ($v.flink).name "connector.name" $v.connector.name "connector.file" $v.connector.file "connector.resource" $v.connector.resource
     "connector.state" $v.connector.state "connector.start" $v.connector.start "connector.verify" (hasKey $v.connector "verify") "rollback" $v.rollback
     "generate.topicPattern" $v.generate.topicPattern "generate.savepoint" $v.generate.savepoint "generate.config" $v.generate.config
     "step" (and (not $v.migrations) $v.step) }}
-    {{- if $value }}{{ fail (printf "%s concerns one migration: move it to migrations.NAME.%s" $key $key) }}{{ end }}
+    {{- if $value }}{{ fail (printf "%s concerns one migration: move it to migrations.NAME.%s%s" $key $key $orKeep) }}{{ end }}
   {{- end }}
 {{- end }}
 {{- $inherited := pick $v "source" "target" "connect" "attest" "window" "drain" "boundary" "within" }}

@@ -127,6 +127,14 @@ func TestValues_FlinkCanBeRemoved(t *testing.T) {
 	if got := declared(t, all, job(t, all, "status")).Flink; got.REST != "" || got.Job != "" {
 		t.Errorf("the migration file still has %+v", got)
 	}
+	withoutFlink := []string{"-f", write(t, "{images: {worker: a}, source: {bootstrap: 'a:9092'}, target: {bootstrap: 'b:9092'}, step: status}")}
+	if _, err := template(withoutFlink...); !strings.Contains(fmt.Sprint(err), "write flink: null") {
+		t.Errorf("got %v, want the advice to write flink: null, because no value shows a migration", err)
+	}
+	all = render(t, append(withoutFlink, "--set", approval)...)
+	if got := job(t, all, "status").Labels["flink-mm2/migration"]; got != "migration" {
+		t.Errorf("the step is for %q, want the approved migration", got)
+	}
 }
 
 // The Python package kubernetes-validate has the schemas of each version of Kubernetes.
