@@ -11,6 +11,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // Stores holds one store for each state topic that the sessions name. The zero value is ready to use.
@@ -69,10 +70,8 @@ func (r *Round) WithoutFiles(ctx context.Context, sessions, earlier []*Session) 
 	known := map[string]bool{}
 	for _, s := range sessions {
 		known[s.Connector.Name] = true
-		for _, waiver := range s.Accept {
-			if waiver.Check == checkid.ConnectorNoFiles {
-				known[waiver.Scope] = true
-			}
+		for _, name := range ManagedElsewhere(s.Accept) {
+			known[name] = true
 		}
 	}
 	var names []string
@@ -86,4 +85,14 @@ func (r *Round) WithoutFiles(ctx context.Context, sessions, earlier []*Session) 
 		names = append(names, service.InService(at.store, at.workers.list, at.workers.version, func(name string) bool { return known[name] })...)
 	}
 	return collect.SortedUnique(names)
+}
+
+// ManagedElsewhere returns the connectors that may be in service without files, because a waiver names them.
+func ManagedElsewhere(waivers []offsetmap.Acceptance) (connectors []string) {
+	for _, waiver := range waivers {
+		if waiver.Check == checkid.ConnectorNoFiles {
+			connectors = append(connectors, waiver.Scope)
+		}
+	}
+	return connectors
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
-	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -29,10 +28,8 @@ func (p *Pod) removedEntries(ctx context.Context, declared []migration.Round) (r
 	}
 	for _, name := range p.names {
 		file, _ := readFile(filepath.Join(filepath.Dir(p.File), name+".yaml")) // its own round reports an error
-		for _, waiver := range file.Accept {
-			if waiver.Check == checkid.ConnectorNoFiles {
-				delete(started, waiver.Scope)
-			}
+		for _, connector := range session.ManagedElsewhere(file.Accept) {
+			delete(started, connector)
 		}
 	}
 	if existing, err := p.connectors(ctx); err == nil {
