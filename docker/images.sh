@@ -55,7 +55,6 @@ revision=$(git describe --always --dirty --exclude '*' 2>/dev/null || echo dev)
 # The small image goes first, so that a missing login shows before Kafka is downloaded.
 runbook=$registry/runbook:$revision
 CGO_ENABLED=0 GOOS=linux GOARCH=$GOARCH go build -trimpath -ldflags '-s -w' -o "$work/runbook" ./examples/runbook
-chmod 755 "$work/runbook" # whatever the umask is, the image's user must be able to run it
 build "$runbook" --build-arg "REVISION=$revision" --build-arg "BUILDER_PLATFORM=linux/$(go env GOHOSTARCH)" \
   --file docker/runbook/Dockerfile "$work"
 runbook=$(push "$runbook")

@@ -37,6 +37,8 @@ RUN apt-get update \
 COPY --from=kafka /opt/kafka /opt/kafka
 COPY connect-mm2.properties connect-log4j.properties connect-log4j2.properties jmx-exporter.yaml /opt/mm2/
 COPY docker-entrypoint.sh healthcheck.sh /opt/mm2/bin/
+# COPY keeps the modes that the checkout's umask has given the files.
+RUN chmod -R a+rX,go-w /opt/mm2
 
 # Nothing is written to the image: the heap follows the container's memory, logs go to stdout, and Kafka's scripts find a
 # folder that they may create. A worker that ran out of memory ends, so that another takes its tasks. Native compression

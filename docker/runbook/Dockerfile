@@ -7,7 +7,7 @@ ARG BUILDER_PLATFORM=${BUILDPLATFORM:-linux/amd64}
 
 # This stage runs on the builder's own architecture, so that an image for another needs no emulator.
 # hadolint ignore=DL3029
-FROM --platform=${BUILDER_PLATFORM} ${BASE_IMAGE} AS certificates
+FROM --platform=${BUILDER_PLATFORM} ${BASE_IMAGE} AS files
 RUN apt-get update \
  && apt-get install -y --no-install-recommends ca-certificates \
  && rm -rf /var/lib/apt/lists/* \
@@ -16,10 +16,12 @@ RUN apt-get update \
  && chmod 1777 /root-of-image/tmp \
  && printf 'runbook:x:10001:10001::/:/nonexistent\n' >/root-of-image/etc/passwd \
  && printf 'runbook:x:10001:\n' >/root-of-image/etc/group
+# COPY keeps the mode that the builder's umask has given the program.
+COPY runbook /root-of-image/runbook
+RUN chmod 755 /root-of-image/runbook
 
 FROM scratch
-COPY --from=certificates /root-of-image/ /
-COPY runbook /runbook
+COPY --from=files /root-of-image/ /
 ARG VERSION=
 ARG REVISION=
 ARG CREATED=

@@ -33,14 +33,11 @@ func (n *node) importImages(t *testing.T) {
 	pause.config.Entrypoint = []string{"/bin/busybox", "sleep", "365d"}
 	pause.importAs(pauseImage)
 
-	runbook := newImage(t)
-	runbook.followDockerfile("runbook", n.dir)
-	runbook.importAs(runbookImage)
-
-	for name, commit := range map[string]string{releasedImage: *releasedCommit, serviceImage: serviceCommit} {
-		released := newImage(t)
-		released.followDockerfile("runbook", releasedDir(t, commit))
-		released.importAs(name)
+	for name, dir := range map[string]string{runbookImage: n.dir, releasedImage: releasedDir(t, *releasedCommit), serviceImage: releasedDir(t, serviceCommit)} {
+		runbook := newImage(t)
+		runbook.add(filepath.Join(dir, "runbook"), "/runbook")
+		runbook.followDockerfile("runbook", dir)
+		runbook.importAs(name)
 	}
 
 	worker := newImage(t)
