@@ -46,8 +46,7 @@ func (o *operations) install() {
 	o.setPassword("the-first-secret")
 	o.orders = o.startCopy("ops-orders")
 	o.edit(withoutDelay)
-	// The workers of another group create their topics themselves, and the target has one broker.
-	o.edit("workers: {properties: {config.storage.replication.factor: 1, offset.storage.replication.factor: 1, status.storage.replication.factor: 1}}")
+	o.edit(onOneBroker) // for the workers of another group
 	o.edit("{images: {runbook: %s}, followEvery: 5s, workers: {replicas: 1, minReadySeconds: 0}, state: {topic: %s}}", runbookImage, operationsState)
 	o.commit("migrations: {orders: {flink: {job: copy-ops-orders}}}").want("orders/draft")
 	o.edit("%s", o.awaitStatus("orders.values", "connector.class"))

@@ -9,11 +9,16 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"software.sslmate.com/src/go-pkcs12"
 )
 
 // withoutDelay lets the workers of a released chart be replaced quickly.
 const withoutDelay = "workers: {properties: {scheduled.rebalance.max.delay.ms: 1000}}"
+
+// onOneBroker lets the workers create their internal topics themselves.
+const onOneBroker = "workers: {properties: {config.storage.replication.factor: 1, offset.storage.replication.factor: 1, status.storage.replication.factor: 1}}"
 
 // upgradeDuringMigration halts a cutover on the released chart, and approves its plan on this one. It runs values-production.yaml.
 func upgradeDuringMigration(t *testing.T, n *tenant) {
@@ -21,13 +26,14 @@ func upgradeDuringMigration(t *testing.T, n *tenant) {
 	r.sync = "helm upgrade --install secure ./chart -f chart/values-production.yaml -f values.yaml"
 	r.createCertificates()
 	r.edit(withoutDelay)
+	r.edit(onOneBroker)
 	// The cluster has one node, and no object store.
 	r.edit(`
 name: secure
 images: {runbook: %s}
 followEvery: 10s
 flink: {savepointDir: "file://%s"}
-migrations: {orders: null, invoices: {flink: {job: copy-invoices}}}
+migrations: null
 connect: {calm: 5s}
 jobs: {envFrom: []}
 # The two charts' files differ in the memory, and a change of it replaces the workers.
@@ -37,7 +43,10 @@ workers: {antiAffinity: preferred, resources: {requests: {memory: 2Gi}, limits: 
 
 	var plan string
 	stage(t, "the released chart, up to the halt", func() {
-		r.apply(r.sync).want("invoices/draft")
+		// With connect.calm, the draft refuses any rebalance, so the workers are installed first.
+		r.apply(r.sync).want()
+		r.awaitStableWorkers()
+		r.commit("migrations: {invoices: {flink: {job: copy-invoices}}}").want("invoices/draft")
 		plan = r.commit("migrations: {invoices: {step: cutover --no-start}}").want("invoices/cutover")
 	})
 	t.Parallel()
@@ -180,6 +189,19 @@ func upgradeService(t *testing.T, n *tenant) {
 	views.count(t)
 	requireKept()
 	r.requireNoFailedJob()
+}
+
+// awaitStableWorkers waits until both workers of a StatefulSet are available, and their group has finished rebalancing.
+func (r *release) awaitStableWorkers() {
+	name := r.name + "-connect"
+	r.shell("kubectl wait --timeout=10m --for=jsonpath={.status.availableReplicas}=2 statefulset/" + name)
+	c, err := kgo.NewClient(kgo.SeedBrokers(r.servers.Target.Bootstrap))
+	must(r.t, err)
+	defer c.Close()
+	await(r.t, "a stable group of both workers", func() bool {
+		groups, err := kadm.NewClient(c).DescribeGroups(r.t.Context(), name)
+		return err == nil && groups[name].State == "Stable" && len(groups[name].Members) == 2
+	})
 }
 
 // remember returns a check that the release still has its present objects, workers' pods and journal entries.
