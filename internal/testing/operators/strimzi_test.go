@@ -83,7 +83,7 @@ func (s *strimziSite) initialize(change ...func(*workspace.Setup)) (*workspace.D
 	}
 	found, err := workspace.Init(s.t.Context(), s.path, setup, workspace.Options{Kubernetes: kubeclient.FromFile(s.kubeconfig)})
 	if err == nil {
-		s.edit("\nstate:", "\nwindow: 100ms\nstate:")
+		s.edit("\nsource:", "\nwindow: 100ms\nsource:")
 	}
 	return found, err
 }
@@ -380,6 +380,44 @@ attest: {by: li, isolation: {value: read_uncommitted}, autoRestartOff: {value: t
 	if tasks := s.holds("running")["tasks.max"]; tasks != "2" {
 		t.Errorf("tasks.max is %s, want the declared 2", tasks)
 	}
+}
+
+func TestStrimziConnectorIsAdoptedAndStoppedThroughItsResource(t *testing.T) {
+	forBothStrimziKinds(t, func(t *testing.T, s *strimziSite) {
+		ctx := t.Context()
+		s.edit("\nstate:\n", "\nstate:\n  topic: lost\n") // the adoption knows nothing of this cutover
+		_, err := s.cutover(s.open())
+		must(t, err)
+		before := s.holds("running")
+		update := func() {
+			t.Helper()
+			w := s.open()
+			pending, err := w.DryRunUpdate(ctx)
+			must(t, err)
+			_, err = w.Update(ctx, migration.Approval{Digest: pending.Digest, By: "ana"})
+			must(t, err)
+		}
+
+		s.path = filepath.Join(t.TempDir(), "migration.yaml")
+		_, err = s.initialize(func(setup *workspace.Setup) {
+			setup.Flink = ""
+			setup.Job = ""
+			setup.Attest = nil
+		})
+		must(t, err)
+		update()
+		if after := s.holds("running"); !maps.Equal(before, after) {
+			t.Errorf("the adoption has changed the config from %v to %v", before, after)
+		}
+		must(t, s.Produce(ctx, 5))
+		must(t, s.CheckCopy(ctx))
+		if status, err := s.open().Status(ctx); err != nil || !status.InService || status.Err() != nil {
+			t.Errorf("got %+v and %v, want a healthy connector in service", status, err)
+		}
+		s.edit("\nconnector:\n", "\nconnector:\n  state: stopped\n")
+		update()
+		s.holds("stopped")
+	})
 }
 
 func TestStrimziBlocksAMigrationThatNamesNoResource(t *testing.T) {
