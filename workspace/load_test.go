@@ -95,6 +95,9 @@ func measurePace(t *testing.T, f *fixture) {
 	if pace, err := steps.MeasurePace(t.Context(), done.Plan, done.Proof); err != nil || !pace.CaughtUp || pace.Lag != 0 {
 		t.Errorf("got %v and %q, want no lag", err, pace)
 	}
+	if pace, err := steps.MeasurePace(t.Context(), done.Plan, nil); err != nil || pace.SourceRate == 0 {
+		t.Errorf("between two bursts, got %v and %q, want the source's rate since the plan", err, pace)
+	}
 
 	workers, err := connectrest.New(f.Connect)
 	f.must(err)

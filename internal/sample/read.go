@@ -20,10 +20,11 @@ import (
 )
 
 const (
-	// maxRecords and maxBytes limit one call of [Topic.Read], which reads readers spans at a time.
+	// maxRecords and maxBytes limit one call of [Topic.Read].
 	maxRecords = 100_000
 	maxBytes   = 256 << 20
-	readers    = 16
+	// readers is how many spans it reads at a time. Their fetches share requests, which saves round trips.
+	readers = 256
 	// blockSize is how many records are allocated at once. A record that is kept also keeps its block.
 	blockSize = 16
 )

@@ -4,11 +4,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/internal/sample"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
@@ -172,5 +174,42 @@ func TestTopicRead(t *testing.T) {
 		if got := strings.Join(words, " "); got != tt.want {
 			t.Errorf("%+v: read %q, want %q", tt.options, got, tt.want)
 		}
+	}
+}
+
+func TestRead_FetchesManyPartitionsInOneRequest(t *testing.T) {
+	t.Parallel()
+	const partitions = 200
+	cluster, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(partitions, "wide"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer cluster.Close()
+	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	var records []*kgo.Record
+	var spans []sample.Span
+	for p := range int32(partitions) {
+		records = append(records, &kgo.Record{Topic: "wide", Partition: p})
+		spans = append(spans, sample.Span{Partition: p, To: 1})
+	}
+	if err := client.ProduceSync(t.Context(), records...).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	topic, err := sample.Using(client, client).Source.Open(t.Context(), "wide")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var fetches atomic.Int64
+	cluster.ControlKey(int16(kmsg.Fetch), func(kmsg.Request) (kmsg.Response, error, bool) {
+		fetches.Add(1)
+		time.Sleep(40 * time.Millisecond) // a distant broker
+		return nil, nil, false
+	})
+	if got, err := topic.Read(t.Context(), spans...); err != nil || len(got.Records) != partitions || fetches.Load() > 12 {
+		t.Errorf("got %d records in %d requests, and %v, want all in a few requests", len(got.Records), fetches.Load(), err)
 	}
 }

@@ -12,7 +12,7 @@ import (
 func TestFor_GivesTheRemedyThatFitsTheFinding(t *testing.T) {
 	filler := Names[brokers]{Target: brokers{Servers: "target:9092"}, Migration: "migration.yaml"}.Filler()
 	for _, c := range []struct{ check, scope, wanted, want string }{
-		{checkid.TargetMaxMessageBytes, "orders", "2000000", "--entity-name orders --add-config max.message.bytes=2000000"},
+		{checkid.TargetMaxMessageBytes, "orders", "2000000", "--entity-name orders --add-config 'max.message.bytes=2000000'"},
 		{checkid.TargetPartitionCount, "orders", "6", "--topic orders --partitions 6"},
 		{checkid.TargetCleanupPolicy, "orders", "compact,delete", " 'cleanup.policy=[compact,delete]'`"},
 		{checkid.TargetRetention, "orders", "-1", "retention.ms=-1"},
