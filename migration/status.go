@@ -390,7 +390,8 @@ func (r *statusReading) readConnector(ctx context.Context) {
 func (s *Status) Err() error {
 	var down, ofStage error
 	if len(s.Down) > 0 {
-		down = restapi.WithText(ErrNotKnown, strings.Join(s.Down, "\n"))
+		down = hint.Fix(restapi.WithText(ErrNotKnown, strings.Join(s.Down, "\n")),
+			"check the address and the network; if only one broker or worker is down, list the others too in {file}")
 	}
 	if explained := len(s.Disruptions) > 0 || down != nil; !explained || s.Failure != "" {
 		ofStage = s.stageErr()

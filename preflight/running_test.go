@@ -157,7 +157,7 @@ func TestAHangingTransactionOnOldBrokersBlocksARunningExactlyOnceJob(t *testing.
 	t.Parallel()
 	l := newLab(t, setup{old: true})
 	l.question.Running, l.probe.Running = true, true
-	l.question.Attestations.SinkGuarantee = attest(offsetmap.SinkExactlyOnce)
+	l.question.Sampled.ExactlyOnce = true
 	l.openOn(l.target, "hangs", "orders", 0, 1)
 	l.openOn(l.target, "ends", "orders", 0, 1)()
 	l.openOn(l.target, "has-old-timestamps", "orders", 1, 1)

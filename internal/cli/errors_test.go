@@ -351,3 +351,13 @@ func TestACommandWithSecuritySettingsIsNotRepeated(t *testing.T) {
 		t.Errorf("the hint has the secret: %s", got)
 	}
 }
+
+func TestAServerThatIsDownGetsAFixInTheStatus(t *testing.T) {
+	t.Parallel()
+	var printed strings.Builder
+	a := &app{file: "migration.yaml", errs: &printed}
+	a.report("status", (&migration.Status{Down: []string{"the source cluster at a:9092 cannot be read"}}).Err())
+	if want := "list the others too in the migration file"; !strings.Contains(printed.String(), want) {
+		t.Errorf("got %q, want %q", &printed, want)
+	}
+}

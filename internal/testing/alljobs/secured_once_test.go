@@ -209,7 +209,7 @@ func (c *onceCopy) repairGap() {
 func TestSecuredExactlyOnceOnWorkersOfTheSource(t *testing.T) {
 	s := newSecured(t, oldestKafka, oldestKafka)
 	defer s.holdServers()
-	// The printed ACLs are for workers that belong to the target.
+	// Before init, the printed ACLs are for workers that belong to the target.
 	s.allow(s.Source, "mm2", "--operation All --resource-pattern-type prefixed --topic connect --group connect --transactional-id connect-cluster")
 	s.allow(s.Source, "tool", "--operation Describe --group connect")
 	s.workerSettings = lab.Properties{"exactly.once.source.support": "enabled"}
