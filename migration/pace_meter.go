@@ -210,23 +210,33 @@ func (meter *paceMeter) reading() kafkaread.Reading {
 }
 
 // count counts a partition's new records, because transaction markers and aborted records have offsets too.
-// If the first records have no gaps and no transaction, it takes the remaining offsets as records.
-func (meter *paceMeter) count(ctx context.Context, p *pacedPartition) error {
+// If the first and the last records have no gaps and no transaction, it takes all offsets as records.
+func (meter *paceMeter) count(ctx context.Context, p *pacedPartition) (err error) {
 	if meter.isTransactional {
 		return meter.skipGaps(ctx, p)
 	}
 	const enough = 100
-	var records int64
-	isPlain := true
-	_, err := meter.fetcher.Read(ctx, p.source, p.counted, p.end, meter.reading(), func(r *kgo.Record) bool {
-		isPlain = isPlain && r.Offset == p.counted+records && !r.Attrs.IsTransactional()
-		records++
-		return !isPlain || records < enough
-	})
-	if isPlain && records == enough {
-		records = p.end - p.counted
+	isPlainAt := func(from int64) bool {
+		_, plain, _ := meter.countRange(ctx, p, from, from+enough) // the full count reports an error
+		return plain == enough
+	}
+	records := p.end - p.counted
+	if records <= 2*enough || !isPlainAt(p.counted) || !isPlainAt(p.end-enough) {
+		records, _, err = meter.countRange(ctx, p, p.counted, p.end)
 	}
 	p.written += records
 	p.counted = p.end
 	return err
+}
+
+// countRange counts the source's records at the offsets from..to-1, and those of them outside a transaction.
+func (meter *paceMeter) countRange(ctx context.Context, p *pacedPartition, from, to int64) (records, plain int64, err error) {
+	_, err = meter.fetcher.Read(ctx, p.source, from, to, meter.reading(), func(r *kgo.Record) bool {
+		records++
+		if !r.Attrs.IsTransactional() {
+			plain++
+		}
+		return true
+	})
+	return records, plain, err
 }

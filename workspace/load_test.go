@@ -84,6 +84,7 @@ func measurePace(t *testing.T, f *fixture) {
 	w := f.open()
 	done := f.cutover(w, workspace.CutoverOptions{})
 	f.StopLoad()
+	f.must(f.Produce(t.Context(), 250))
 	producer := f.client(f.Source, kgo.TransactionalID("producer"))
 	for _, end := range slices.Repeat([]kgo.TransactionEndTry{kgo.TryCommit, kgo.TryAbort}, 3) {
 		f.must(producer.BeginTransaction())
