@@ -337,3 +337,17 @@ func TestInit_IgnoresAnOldRestart(t *testing.T) {
 	setup.Flink = f.restartedAt(time.Now().Add(-5 * time.Minute))
 	f.initAsPerson(setup, assess.Ready)
 }
+
+func TestInit_GivesTheWholeCommandThatAddsPartitions(t *testing.T) {
+	f := startJob(t)
+	_, err := kadm.NewClient(f.client(f.Source)).UpdatePartitions(t.Context(), 5, workspacetest.Topic)
+	f.must(err)
+	found, err := workspace.Init(t.Context(), f.path, f.setup(), workspace.Options{})
+	f.must(err)
+	want := "--bootstrap-server " + f.Target[0] + " --alter --topic orders --partitions 5"
+	for _, got := range []string{fmt.Sprint(found.Assessment.Reasons), f.text()} {
+		if !strings.Contains(got, want) {
+			t.Errorf("got %s, want %q", got, want)
+		}
+	}
+}

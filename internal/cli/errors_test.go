@@ -110,7 +110,7 @@ func TestFittedGivesTheProgramsRemedyForEveryCheck(t *testing.T) {
 	for _, c := range preflight.Checks() {
 		f := offsetmap.Finding{Check: c.ID, Severity: offsetmap.Block, Detail: "found"}
 		got := a.fitted(fmt.Errorf("plan: %w", preflight.Blocked([]offsetmap.Finding{f})))
-		if want := "\n    -> " + preflight.RemedyFor(f, a.names()); !strings.HasSuffix(got, want) {
+		if want := "\n    -> " + preflight.RemedyFor(f, a.names()); !strings.HasSuffix(strings.ReplaceAll(got, "\n       ", " "), want) {
 			t.Errorf("got %q, want it to end with %q", got, want)
 		}
 	}
