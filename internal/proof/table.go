@@ -29,10 +29,13 @@ type TableReport struct {
 	// offset of those latest source records, so a rewind to First fixes them all. It is zero without such a key.
 	Outdated, First int64
 	// Stale counts the keys that have a value on the target and no record on the source. Examples has the
-	// target offsets of the first ten, sorted. StaleSum is the sum of all those offsets, which tells one set of records from another.
+	// target offsets of the first 100, sorted. StaleSum is the sum of all those offsets, which tells one set of records from another.
 	Stale, StaleSum int64
 	Examples        []int64
 }
+
+// mostStaleOffsets limits [TableReport.Examples].
+const mostStaleOffsets = 100
 
 // CompareTable compares the latest value of each key in the whole of both logs. Of the options, it
 // uses only the clusters, Bound and Pace. It ignores timestamps, headers, records without a key, and keys that the
@@ -163,7 +166,7 @@ func (c *tableComparison) judge(ctx context.Context) (TableReport, error) {
 			if !r.target.tombstone && r.target.time > deletedUntil {
 				report.Stale++
 				report.StaleSum += r.target.offset
-				report.Examples = keepLowest(report.Examples, r.target.offset, maxExamples, cmp.Compare[int64])
+				report.Examples = keepLowest(report.Examples, r.target.offset, mostStaleOffsets, cmp.Compare[int64])
 			}
 		case r.source.offset < c.From && r.source.sum != r.target.sum:
 			if report.Outdated == 0 || r.source.offset < report.First {

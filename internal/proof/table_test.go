@@ -57,8 +57,8 @@ func TestCompareTable(t *testing.T) {
 		{name: "an empty value is no tombstone", source: "a=1 b=", target: "a=1 b", want: TableReport{Outdated: 1, First: 1}},
 		{name: "purged tombstones that the target has lost", source: "c=1", target: "a=1 b=1 c=1 a=2", want: TableReport{Stale: 2, StaleSum: 4, Examples: []int64{1, 3}}},
 		{
-			name: "ten examples", target: "a=1 b=1 c=1 d=1 e=1 f=1 g=1 h=1 i=1 j=1 k=1 l=1",
-			want: TableReport{Stale: 12, StaleSum: 66, Examples: []int64{0, 1, 2, 3, 4, 5, 6, 7, 8, 9}},
+			name: "sorted examples", target: "a=1 b=1 c=1 d=1 e=1 f=1 g=1 h=1 i=1 j=1 k=1 l=1",
+			want: TableReport{Stale: 12, StaleSum: 66, Examples: []int64{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11}},
 		},
 		{name: "a tombstone that only the source has purged", source: "b=1", target: "a=1 b=1 a"},
 		{name: "a key that the target lacks", source: "a=1 b=1", target: "b=1"},

@@ -38,9 +38,11 @@ type Proofs struct {
 	ProvenAt time.Time
 	Added    map[offsetmap.TopicPartition]int64
 	// TopicIDs has the ids of the topics of the added partitions.
-	TopicIDs   map[string]offsetmap.TopicID
-	Failed     map[offsetmap.TopicPartition]Failure
-	Duplicates int64
+	TopicIDs map[string]offsetmap.TopicID
+	Failed   map[offsetmap.TopicPartition]Failure
+	// RepairedUntil is a time up to which the journal knows that the failures were repaired.
+	RepairedUntil time.Time
+	Duplicates    int64
 	// Foreign counts another producer's records by the name of the source partition. OtherWriter says that the last proof found new ones.
 	Foreign     map[string]int64
 	OtherWriter bool
@@ -188,6 +190,7 @@ func (s *Snapshot) importProofs() {
 	}
 	s.Progress.Imported = s.Record.Origin
 	proofs := s.Cutover.Proofs
+	repairedUntil := slices.MaxFunc([]time.Time{s.Record.RepairedAt, proofs.RepairedUntil}, time.Time.Compare)
 	for _, t := range s.AllTopics() {
 		isSameTopic := cmp.Or(proofs.TopicIDs[t.Name], t.SourceTopic.ID) == t.SourceTopic.ID
 		if t.Adopted || t.Epoch != s.Record.Origin || !isSameTopic && len(t.Start) == 0 {
@@ -197,7 +200,7 @@ func (s *Snapshot) importProofs() {
 			t.importMatches(&proofs)
 		}
 		for _, partition := range t.Partitions() {
-			if f, failed := proofs.Failed[t.SourceOf(partition)]; failed && f.At.After(s.Record.RepairedAt) {
+			if f, failed := proofs.Failed[t.SourceOf(partition)]; failed && f.At.After(repairedUntil) {
 				t.importFailure(partition, f)
 			}
 		}

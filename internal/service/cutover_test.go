@@ -46,6 +46,7 @@ func TestImportProofs(t *testing.T) {
 		},
 		"a failure after a repair":  {proofs: Proofs{Failed: failureBefore150()}, repairedAt: noon.Add(-time.Hour), verdict: ledger.Damaged, needed: 100, missing: covered},
 		"a failure before a repair": {proofs: Proofs{Failed: failureBefore150()}, repairedAt: noon.Add(time.Hour), verdict: ledger.NotCompared, needed: 100},
+		"a journaled repair":        {proofs: Proofs{Failed: failureBefore150(), RepairedUntil: noon}, verdict: ledger.NotCompared, needed: 100},
 		"a proof before a repair":   {proofs: Proofs{ProvenAt: noon, Marks: markAt150(0)}, repairedAt: noon.Add(time.Hour), verdict: ledger.NotCompared, needed: 100},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -23,7 +23,7 @@ func (g Gap) Scope() string { return ScopeOf(g.TopicPartition, g.First) }
 // Advice says what a person can do about the gap of a topic whose copy has ended.
 func (g Gap) Advice(t *Topic) string {
 	repair := "The connector no longer selects the topic. To copy those records, add the topic again, and repair it"
-	if t.IsDeleted() {
+	if t.SourceIsGone() {
 		repair = "The source topic has been deleted, so no repair copies those records"
 	}
 	return fmt.Sprintf("%s. To accept their loss, add this waiver under accept: {check: %s, scope: %s, by: NAME, reason: WHY}",
@@ -38,7 +38,7 @@ func (s *Snapshot) Gaps(t *Topic) (gaps []Gap) {
 	}
 	for _, partition := range collect.SortedKeys(t.Progress.Partitions) {
 		at := t.Partition(partition)
-		if isGone := t.IsDeleted() || t.SourceWasRecreated(); isGone && !s.Unverified && !at.Ledger.IsDamaged() {
+		if t.SourceIsGone() && !s.Unverified && !at.Ledger.IsDamaged() {
 			at.Ledger = at.Ledger.SourceDeleted()
 			n := at.Ledger.Count(ledger.Missing, at.Ledger.Owed(), at.Ledger.Seen())
 			at.Finding = statetopic.Fault{Missing: n, Detail: "the last comparison did not find the records of " + english.Count(n, "offset") + " on the target"}

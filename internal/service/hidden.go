@@ -101,5 +101,5 @@ func (t *Topic) DescribeHidden() string {
 	if t.SourceTopic.Name != "" {
 		name = "target topic " + t.Target
 	}
-	return fmt.Sprintf("%s cannot be seen, and the brokers do not confirm that it was deleted: this login needs Describe and Read on it", name)
+	return fmt.Sprintf("%s cannot be seen, and the brokers do not confirm that it was deleted: this login needs Describe and Read on it, and no ACL may deny those", name)
 }

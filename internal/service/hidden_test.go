@@ -111,3 +111,13 @@ func TestGaps_OfADeletedTopicStayWhileItsTargetIsHidden(t *testing.T) {
 		}
 	})
 }
+
+func TestGap_AdviceOffersNoRepairOfARecreatedSource(t *testing.T) {
+	recreated := &Topic{}
+	recreated.ID[0] = 1
+	recreated.SourceTopic.ID[0] = 2
+	recreated.SourceTopic.Name = orders.Topic
+	if got := (Gap{}).Advice(recreated); !strings.Contains(got, "no repair copies") {
+		t.Errorf("got %q, want only the waiver", got)
+	}
+}

@@ -150,14 +150,10 @@ func (t *Topic) Uncompared(partition int32) int64 {
 	return l.Count(ledger.Uncompared, l.Owed(), l.Seen())
 }
 
-// IsComparedToEnd reports whether the comparisons have covered every record up to where the copy of a topic has ended.
-func (t *Topic) IsComparedToEnd() bool {
-	for partition, end := range t.Ends {
-		if l := t.Partition(partition).Ledger; l.Unknown(l.Owed(), end.Source)+t.Uncompared(partition) > 0 {
-			return false
-		}
-	}
-	return true
+// IsPartlyCompared reports whether a partition whose copy has ended has records before that end that no comparison has covered.
+func (t *Topic) IsPartlyCompared(partition int32) bool {
+	l := t.Partition(partition).Ledger
+	return l.Unknown(l.Owed(), t.Ends[partition].Source)+t.Uncompared(partition) > 0
 }
 
 // ForeignIn counts the records that another producer has written to a partition's target.

@@ -95,6 +95,9 @@ func (s *Snapshot) LacksTasks() bool {
 	return s.Status.Connector.State == connectrest.StateRunning && s.Tasks+len(s.Status.Tasks) == 0 && len(SourceNames(s.Topics(s.Live))) > 0
 }
 
+// NeedsRestart reports whether the connector or a task has failed, or the connector lacks tasks.
+func (s *Snapshot) NeedsRestart() bool { return FailureOf(s.Status, s.Live) != "" || s.LacksTasks() }
+
 // TooLarge is the producer's exception for a record above any limit.
 const TooLarge = "RecordTooLargeException"
 

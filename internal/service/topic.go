@@ -129,6 +129,9 @@ func (t *Topic) SourceWasRecreated() bool {
 	return t.ID != NoID && t.SourceTopic.ID != NoID && t.SourceTopic.ID != t.ID
 }
 
+// SourceIsGone reports whether the source topic that was copied has been deleted, even if another one has its name now.
+func (t *Topic) SourceIsGone() bool { return t.IsDeleted() || t.SourceWasRecreated() }
+
 // TargetWasReplaced reports whether the recorded target topic was deleted or recreated.
 func (t *Topic) TargetWasReplaced() bool {
 	recreated := t.TargetTopic.ID != NoID && t.TargetTopic.ID != t.TargetID

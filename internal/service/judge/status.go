@@ -148,7 +148,7 @@ func judgeEnded(s *service.Snapshot, f *Facts, selected []*service.Topic) {
 		}
 	}
 	for _, t := range ended {
-		if t.Removed && !t.IsComparedToEnd() {
+		if t.Removed && slices.ContainsFunc(collect.SortedKeys(t.Ends), t.IsPartlyCompared) {
 			f.PartlyCompared = append(f.PartlyCompared, t.Name)
 		}
 		for _, gap := range s.Gaps(t) {
@@ -200,8 +200,11 @@ func Unaccounted(ctx context.Context, s *service.Snapshot) (found Problems, _ er
 	}
 	stored, err := s.ReadOffsets(ctx)
 	if len(stored) > 0 {
-		found.add(Halted, "connector %s is %s and has offsets, but neither the state topic nor a state directory says why. "+
-			"If it is in a cutover or was rolled back, continue where that state directory is", s.Name, s.Status.Connector.State)
+		advice := "If it is in a cutover or was rolled back, continue where that state directory is"
+		if s.Start != "" {
+			advice = "If it belongs to another copy, change connector.name"
+		}
+		found.add(Halted, "connector %s is %s and has offsets, but neither the state topic nor a state directory says why. %s", s.Name, s.Status.Connector.State, advice)
 	}
 	return found, err
 }
@@ -250,7 +253,8 @@ func judgeConnector(s *service.Snapshot, f *Facts, topics []*service.Topic) {
 	case !s.Exists && phase == statetopic.Stopped:
 		f.Found.add(Deleted, "the workers do not have the stopped connector %s: it was deleted, or is on other workers", s.Name)
 	case !s.Exists && phase != statetopic.Absent:
-		f.Found.add(Deleted, "connector %s has been deleted, so nothing is copied. Connect keeps its offsets. An operator such as Strimzi deletes a connector that has no resource", s.Name)
+		f.Found.add(Deleted, "connector %s has been deleted, so nothing is copied. Connect keeps its offsets. An operator such as Strimzi deletes a connector that has no resource. "+
+			"If the connector runs on other workers instead, correct connect.urls, or give this copy another connector.name", s.Name)
 	case s.IsStopped() && s.Record.Pending != nil && s.Record.Pending.HasOffsets:
 		f.Found.add(Halted, "connector %s was not started, because %s", s.Name, EarlierOffsets)
 	case s.IsStopped() && s.Record.Pending != nil && s.Record.Pending.Stops:
@@ -364,8 +368,10 @@ func judgeStore(ctx context.Context, s *service.Snapshot, f *Facts) {
 	if s.Store == nil {
 		return
 	}
-	if u := s.Unsaved(); u != nil && (s.Files.Dir != "" || !errors.Is(u.Err, statetopic.ErrDenied)) {
-		f.Found.add(Unsaved, "the progress of the comparison cannot be saved, so no other process sees what it finds: %v", u.Err)
+	if u := s.Unsaved(); u != nil && !errors.Is(u.Err, context.Canceled) {
+		if needsSaving := s.Files.Dir != "" || !errors.Is(u.Err, statetopic.ErrDenied); needsSaving {
+			f.Found.add(Unsaved, "the progress of the comparison cannot be saved, so no other process sees what it finds: %v", u.Err)
+		}
 	}
 	if s.Store.LosesRecords(ctx) {
 		seeds, _ := s.Target.Client.OptValue(kgo.SeedBrokers).([]string)

@@ -184,10 +184,12 @@ func (p PartitionProgress) Merge(other PartitionProgress) PartitionProgress {
 	// A cursor from before a repair counts that repair's duplicates.
 	order := cmp.Or(cmp.Compare(other.Ledger.Repairs(), p.Ledger.Repairs()), cmp.Compare(other.Copied, p.Copied))
 	hasBetterCounts := !p.isAt(merged.Position()) || order > 0
-	if other.isAt(merged.Position()) && hasBetterCounts || !p.Ledger.IsOpen() {
+	hasBetterCursor := other.isAt(merged.Position()) && hasBetterCounts
+	if hasBetterCursor || !p.Ledger.IsOpen() {
 		p, other = other, p
 	}
-	if p.FirstCopy == nil || other.FirstCopy != nil && *other.FirstCopy < *p.FirstCopy {
+	p.FirstCopy = cmp.Or(p.FirstCopy, other.FirstCopy)
+	if other.FirstCopy != nil && *other.FirstCopy < *p.FirstCopy {
 		p.FirstCopy = other.FirstCopy
 	}
 	if !p.Ledger.IsDamaged() && merged.IsDamaged() {

@@ -173,6 +173,8 @@ type Repaired struct {
 	// StaleKeys and StaleSum identify the accepted keys that have a value only on a compacted target, as in [ledger.Table].
 	StaleKeys int64 `json:"staleKeys,omitempty"`
 	StaleSum  int64 `json:"staleSum,omitempty"`
+	// StaleOffsets has the first target offsets of those keys, as the last repair has found them.
+	StaleOffsets []int64 `json:"staleOffsets,omitempty"`
 }
 
 // Event returns the last repair for the ledger. The record has it even if the process was killed before it saved the ledger.

@@ -335,7 +335,7 @@ func (u *updater) hasIdleConfig() bool {
 
 // run leaves the connector copying with the wanted config, or else with the old one.
 func (u *updater) run(ctx context.Context) error {
-	hadFailed := service.FailureOf(u.Status, u.Live) != "" || u.LacksTasks()
+	hadFailed := u.NeedsRestart()
 	hadFailedOnRecord := u.FailsOnRecord()
 	changes := len(u.Keys) > 0 || u.wasInterrupted // that update may have replaced a secret
 	canRestore := changes && !u.does(Create) && !u.isNew

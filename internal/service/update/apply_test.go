@@ -192,3 +192,17 @@ func TestRun_DoesNotCallARunningConnectorStopped(t *testing.T) {
 		})
 	}
 }
+
+func TestRun_NamesAWaiverOfDuplicates(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.stopShared()
+		records := virtual.Numbered("order", 20)
+		w.Produce(w.Source, records, 0)
+		w.Produce(w.Target, records, 0)
+		w.Waive("target/other-writers", "orders:twice@5")
+		u, err := Run(w.T.Context(), w.process(), Request{})
+		if err != nil || !strings.Contains(strings.Join(u.Notes, "\n"), "waived for orders:twice@5") {
+			w.T.Errorf("got %q and %v, want the waiver", u.Notes, err)
+		}
+	})
+}

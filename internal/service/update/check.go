@@ -83,6 +83,7 @@ func (u *updater) judge(ctx context.Context, found []offsetmap.Finding) error {
 		isAboutChange := slices.Contains(u.Keys, f.Scope) || f.Check == checkid.TargetMaxMessageBytes
 		if f.Accepted != nil {
 			u.Waived = append(u.Waived, f)
+			u.noteWaiver(f)
 		} else if f.Severity == offsetmap.Warn && isAboutChange {
 			u.warn(ctx, f.Detail)
 		}
@@ -648,7 +649,7 @@ func (u *updater) faults() (found []offsetmap.Finding) {
 
 // lossFindings returns a finding for each known gap of a topic whose copy ends.
 func (u *updater) lossFindings(t *service.Topic, advice string) (found []offsetmap.Finding) {
-	if t.IsDeleted() || t.SourceWasRecreated() {
+	if t.SourceIsGone() {
 		advice = "the source topic was deleted, so no repair copies those records"
 	}
 	for _, gap := range u.Gaps(t) {

@@ -7,12 +7,14 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
+	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/checks/sharing"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/text/english"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // This file tells the approver of an update which records it leaves uncopied, or copies twice.
@@ -51,6 +53,14 @@ func (u *updater) noteConsequences(ctx context.Context) error {
 		u.note("the connector stops for a moment, so that the offsets of %s can be written", english.Few(u.Resumed))
 	}
 	return nil
+}
+
+// noteWaiver names a waived finding that can cause duplicates. Losses and shared topics have their own lines.
+func (u *updater) noteWaiver(f offsetmap.Finding) {
+	isAboutWriter := f.Check == checkid.TargetOtherWriters || f.Check == checkid.FlinkNamesakeRunning
+	if isAboutWriter && !sharing.IsStated(u.Waivers, f.Scope) {
+		u.note("%s is waived for %s: %s", f.Check, f.Scope, f.Detail)
+	}
 }
 
 // leavesProducerLogin reports whether the update may be meant to rotate the target's secret, which the producer would not notice.

@@ -37,6 +37,8 @@ type Rewind struct {
 	// accepted has the ranges that Lost counts, and staleKeys the keys that stay only on a compacted target.
 	accepted  []ledger.Range
 	staleKeys int64
+	// staleOffsets has the first target offsets of such keys, including those that an earlier waiver has accepted.
+	staleOffsets []int64
 	// identity says what is repaired. Unlike To, it does not change as records are copied or expire.
 	identity string
 }
@@ -211,10 +213,16 @@ func (u *updater) rewindFaults(ctx context.Context, topics []*service.Topic, sou
 			return err
 		}
 	}
+	firstPending := map[offsetmap.TopicPartition]int64{}
+	for _, r := range v.Partitions {
+		firstPending[r.Source] = service.ValueOf(r.Waits)
+	}
 	for _, t := range topics {
 		for _, partition := range t.Partitions() {
-			if t.Partition(partition).Ledger.IsDamaged() {
-				u.Rewinds = append(u.Rewinds, u.rewindOf(ctx, t, partition, source[t.SourceOf(partition)]))
+			if tp := t.SourceOf(partition); t.Partition(partition).Ledger.IsDamaged() {
+				r := u.rewindOf(ctx, t, partition, source[tp], firstPending[tp])
+				r.staleOffsets = v.StaleOffsets[tp]
+				u.Rewinds = append(u.Rewinds, r)
 			}
 		}
 	}
@@ -222,7 +230,7 @@ func (u *updater) rewindFaults(ctx context.Context, topics []*service.Topic, sou
 }
 
 // rewindOf returns the rewind of a damaged partition, and asks for the waivers that it needs.
-func (u *updater) rewindOf(ctx context.Context, t *service.Topic, partition int32, log offsetmap.Range) Rewind {
+func (u *updater) rewindOf(ctx context.Context, t *service.Topic, partition int32, log offsetmap.Range, firstPending int64) Rewind {
 	at := t.Partition(partition)
 	plan := at.Ledger.Plan(service.ValueOf(log.Start), service.ValueOf(log.End))
 	r := Rewind{TopicPartition: t.SourceOf(partition), To: plan.To, Reason: at.Fault().Detail, Lost: plan.Earlier + plan.Stale, staleKeys: plan.Stale}
@@ -230,7 +238,8 @@ func (u *updater) rewindOf(ctx context.Context, t *service.Topic, partition int3
 	if len(at.Ledger.Ranges(ledger.Missing)) > 0 { // the position then stays, while the first missing record moves with the cleaner
 		r.identity += fmt.Sprint(" ", at.Ledger.Position().Source)
 	}
-	copiedTo := min(at.Ledger.Seen(), verify.ReadableEnd(u.Snapshot, log))
+	// While records are pending, a comparison of the latest values gives the ledger no matches.
+	copiedTo := min(max(at.Ledger.Seen(), firstPending), verify.ReadableEnd(u.Snapshot, log))
 	r.Duplicates = max(0, verify.Count(ctx, u.Snapshot, r.TopicPartition, r.To, copiedTo)-at.Ledger.Count(ledger.Missing, r.To, copiedTo))
 	u.accept(&r, plan.Lost)
 	if plan.Earlier > 0 {
@@ -311,6 +320,7 @@ func (u *updater) withRewind(recorded statetopic.Topic, t *service.Topic, r Rewi
 	u.Record.Lost += r.Lost + int64(len(skipped)-len(kept.Skipped))
 	kept.Skipped = skipped
 	kept.Lost += r.Lost - r.staleKeys
+	kept.StaleOffsets = r.staleOffsets
 	if r.staleKeys > 0 {
 		u.Record.Lost -= kept.StaleKeys // the new count includes those that are left
 		kept.StaleKeys, kept.StaleSum = r.staleKeys, t.Partition(r.Partition).Ledger.Table().StaleSum

@@ -3,6 +3,7 @@ package update
 import (
 	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -214,6 +215,57 @@ func TestRun_RepairNamesTheExpiredBacklogOfAStoppedConnectorWithoutState(t *test
 					w.T.Errorf("got %+v, want 5 lost offsets", u.Rewinds)
 				}
 			})
+		})
+	}
+}
+
+func TestRun_RepairCountsTheDuplicatesOfACompactedTopic(t *testing.T) {
+	inWorld(t, map[string]string{"cleanup.policy": "compact"}, func(w *world) {
+		w.WriteWithGaps(10, 3, 4, 5, 6)
+		_, err := w.dryRunRepair()
+		w.Must(err)
+		w.Written = 7 // the keys of the offsets 7 and 8 again
+		w.Write(w.Source, 0, 2)
+		w.Written = 10
+		w.Write(w.Source, 0, 1) // the cleaner leaves the last batch
+		w.Source.Compact()
+		w.Target.Compact()
+		w.Worker.Inject(connecttest.SilencePartition{Topic: orders.Topic})
+		w.Write(w.Source, 0, 2) // a busy topic always has records in flight
+		plan, err := w.dryRunRepair()
+		w.Must(err)
+		if r := w.wantRewind(plan, 3); r.Duplicates != 4 {
+			w.T.Errorf("got %d duplicates, want the records at the offsets 9 to 12", r.Duplicates)
+		}
+	})
+}
+
+func TestRun_RepairSkipsAValidRecordOnlyIfARefusedOneFitsIntoItsBatch(t *testing.T) {
+	for size, scopes := range map[int][]string{10: {"orders-0@0:skip", "orders-0@1:skip"}, 11: nil} {
+		synctest.Test(t, func(t *testing.T) {
+			w := &world{virtual.Start(t, 1, nil)}
+			w.Must(w.Target.DeleteTopic(orders.Topic))
+			w.Must(w.Target.CreateTopic(orders.Topic, 1, map[string]string{"cleanup.policy": "compact"}))
+			w.Config["producer.override.batch.size"] = "0"
+			w.StartConnector()
+			w.Worker.Inject(connecttest.FailTask{Record: connecttest.Record{Topic: orders.Topic}})
+			valid := &kgo.Record{Topic: orders.Topic, Key: []byte("key"), Value: make([]byte, 20)}
+			withoutKey := &kgo.Record{Topic: orders.Topic, Value: make([]byte, size)}
+			w.Must(w.Source.Client.ProduceSync(t.Context(), valid, withoutKey).FirstErr())
+			w.Write(w.Source, 0, 2)
+			for _, scope := range scopes {
+				_, err := w.dryRunRepair()
+				if blocked, isBlocked := errors.AsType[*offsetmap.BlockedError](err); !isBlocked || blocked.Findings[0].Scope != scope {
+					t.Fatalf("got %v, want a finding for %s", err, scope)
+				}
+				w.Waive(checkid.ConnectorRecordsLost, scope)
+			}
+			plan, err := w.dryRunRepair()
+			w.Must(err)
+			if len(scopes) > 0 {
+				w.wantRewind(plan, 2)
+				w.repair(plan.Digest)
+			}
 		})
 	}
 }

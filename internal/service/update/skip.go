@@ -58,7 +58,7 @@ func (u *updater) skipRefused(ctx context.Context, topics []*service.Topic, repo
 		reason := u.whyRefused(record, targets[t.Target])
 		if reason == "" && record != nil && u.Live[mm2config.KeyBatchSize] == "0" && !u.IsTransactional(ctx) { // a very small record still joins the batch before it
 			later, _ := log.First(ctx, record.Offset+1) // the next repair asks again
-			if why := u.whyRefused(later, targets[t.Target]); why != "" && len(later.Value) <= len(record.Value) {
+			if why := u.whyRefused(later, targets[t.Target]); why != "" && payloadOf(later) <= spareBytes {
 				reason = fmt.Sprintf("it shares a batch with the record at offset %d. The target refuses that one, because %s", later.Offset, why)
 			}
 		}
@@ -101,17 +101,26 @@ const (
 	defaultBufferMemory = 32 << 20
 	// recordOverhead is about what the producer adds to the size of a record in a batch of its own.
 	recordOverhead = 88
+	// spareBytes is the largest payload that fits after another record if batch.size is 0. The producer
+	// reserves 17 bytes more than the first record needs, and a second one has 7 bytes of overhead.
+	spareBytes = 10
 )
+
+// payloadOf returns the size of a record's key, value and headers.
+func payloadOf(r *kgo.Record) int64 {
+	size := len(r.Key) + len(r.Value)
+	for _, h := range r.Headers {
+		size += len(h.Key) + len(h.Value)
+	}
+	return int64(size)
+}
 
 // whyRefused says why the target does not take a record, and what would change that. It returns "" if it knows no reason, or if the record is nil.
 func (u *updater) whyRefused(r *kgo.Record, target proof.Topic) string {
 	if r == nil {
 		return ""
 	}
-	size := int64(recordOverhead + len(r.Key) + len(r.Value))
-	for _, h := range r.Headers {
-		size += int64(len(h.Key) + len(h.Value))
-	}
+	size := recordOverhead + payloadOf(r)
 	traces := u.Traces()
 	hasFailed := strings.Contains(traces, service.TooLarge)
 	limit := func(key string, kafkaDefault int64) int64 {

@@ -250,7 +250,7 @@ func decide(ctx context.Context, c *service.Connector, req Request) (*updater, e
 	if req.OnlyRestart {
 		u.Actions = nil
 		u.old, u.wanted = u.Live, u.Live
-		needsRestart := u.IsActive() && u.IsIdle() || u.LacksTasks()
+		needsRestart := u.IsActive() && u.NeedsRestart()
 		if u.Record.Phase == statetopic.Running && u.State == statetopic.Running && pending == nil && needsRestart {
 			u.Actions = []Action{Restart}
 			u.Pending = true
@@ -446,7 +446,7 @@ func (u *updater) findActions() {
 		if u.Exists && u.Record.Phase != statetopic.Stopped && !isOwnWork {
 			u.needsPerson = "the connector was stopped"
 		}
-	case service.FailureOf(u.Status, u.Live) != "", u.LacksTasks():
+	case u.NeedsRestart():
 		do(Restart)
 	}
 }

@@ -21,7 +21,7 @@ import (
 func (p *pass) conclude(reports []proof.PartitionReport, again map[offsetmap.TopicPartition]proof.PartitionReport) *Result {
 	v := &Result{
 		Record: p.Record, Foreign: map[offsetmap.TopicPartition]Explanation{}, TopicIDs: map[string]offsetmap.TopicID{},
-		isDoubled: p.isDoubled, mayBeDoubled: p.mayBeDoubled, isLagging: p.isLagging,
+		StaleOffsets: p.goal.staleOffsets, isDoubled: p.isDoubled, mayBeDoubled: p.mayBeDoubled, isLagging: p.isLagging,
 	}
 	for i, r := range reports {
 		t, partition := p.byName[r.Source.Topic], r.Source.Partition
@@ -72,7 +72,7 @@ func provenOfRemoved(s *service.Snapshot) (reports []proof.PartitionReport) {
 		}
 		for partition := range collect.InOrder(t.Progress.Partitions) {
 			l := t.Partition(partition).Ledger
-			if l.VerdictUpTo(max(l.Seen(), t.Ends[partition].Source), l.LastLogs()) == ledger.Proven && t.Uncompared(partition) == 0 {
+			if l.VerdictUpTo(l.Seen(), l.LastLogs()) == ledger.Proven && !t.IsPartlyCompared(partition) {
 				reports = append(reports, verifiedReport(t, partition))
 			}
 		}
@@ -126,7 +126,7 @@ func (p *pass) withVerdict(t *service.Topic, r proof.PartitionReport) proof.Part
 			r.Counts.Pending -= r.Counts.Missing
 		}
 	case verdict == ledger.Damaged:
-		r = lastReport(t, partition)
+		r = withCopiesOf(lastReport(t, partition), r)
 	case !isSettled(r) && !IsFault(r), p.o.Strict && r.Outcome == proof.PartitionUnprovable && verdict != ledger.Proven: // the report says why it is not proven
 	case r.Outcome == proof.PartitionNothingToCopy && !at.Ledger.IsOpen(): // the source is empty, so nothing is owed yet
 	case verdict != ledger.Proven, r.MustRepeat:
@@ -274,6 +274,15 @@ func lastReport(t *service.Topic, partition int32) proof.PartitionReport {
 		r.Counts.Early = at.Ledger.Early()
 	}
 	return r
+}
+
+// withCopiesOf adds to the last report of a damaged partition how far a comparison has found it copied. The cursor stays before the fault.
+func withCopiesOf(last, compared proof.PartitionReport) proof.PartitionReport {
+	later := max(0, compared.Counts.Copied-last.Counts.Copied)
+	last.Counts.Source += later
+	last.Counts.Copied += later
+	last.Waits = compared.Waits
+	return last
 }
 
 func withFault(r proof.PartitionReport, f statetopic.Fault) proof.PartitionReport {

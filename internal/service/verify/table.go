@@ -57,7 +57,8 @@ func (p *pass) compareTable(ctx context.Context, t *service.Topic, partition int
 		return
 	}
 	repaired := t.Repaired[partition]
-	if isAccepted := found.Stale == repaired.StaleKeys && found.StaleSum == repaired.StaleSum; isAccepted {
+	p.goal.staleOffsets[table.Source] = found.Examples
+	if areWaived(found, repaired) {
 		found.Stale = 0
 	}
 	if found.Outdated <= int64(len(repaired.Skipped)) && slices.Contains(repaired.Skipped, found.First) {
@@ -77,6 +78,18 @@ func (p *pass) compareTable(ctx context.Context, t *service.Topic, partition int
 	t.SetPartition(partition, at)
 }
 
+// areWaived reports whether a waiver covers each key that only the target has. The source may have written some waived keys again.
+func areWaived(found proof.TableReport, repaired statetopic.Repaired) bool {
+	var listed int64
+	for _, offset := range found.Examples {
+		if slices.Contains(repaired.StaleOffsets, offset) {
+			listed++
+		}
+	}
+	areSame := found.Stale == repaired.StaleKeys && found.StaleSum == repaired.StaleSum
+	return areSame || listed == found.Stale
+}
+
 func describeTable(found proof.TableReport) string {
 	var parts []string
 	if found.Outdated > 0 {
@@ -84,7 +97,7 @@ func describeTable(found proof.TableReport) string {
 	}
 	if found.Stale > 0 {
 		var offsets english.ListBuilder
-		for _, offset := range found.Examples {
+		for _, offset := range found.Examples[:min(10, len(found.Examples))] {
 			offsets.Add("%d", offset)
 		}
 		parts = append(parts, fmt.Sprintf("%s a value on the target and no record on the source (see the target offsets %s)",

@@ -107,6 +107,8 @@ type Result struct {
 	Foreign map[offsetmap.TopicPartition]Explanation
 	// Removed has the reports of the partitions that the connector no longer selects, if their ledgers are proven and leave nothing out.
 	Removed []proof.PartitionReport
+	// StaleOffsets has the first target offsets of the keys that only the target has, in each table that was compared.
+	StaleOffsets map[offsetmap.TopicPartition][]int64
 	// TopicIDs has the ids of the source topics.
 	TopicIDs map[string]offsetmap.TopicID
 	// Uncompared counts the offsets that retention removed before they were compared.
@@ -333,6 +335,8 @@ type goal struct {
 	writers map[string]string
 	// duplicates has the examples that the passes have found.
 	duplicates map[offsetmap.TopicPartition][]proof.Example
+	// staleOffsets becomes [Result.StaleOffsets].
+	staleOffsets map[offsetmap.TopicPartition][]int64
 	// rereading says that the earlier records were to be compared again, and that this has not finished.
 	rereading bool
 }
@@ -341,7 +345,7 @@ func newGoal(now time.Time) *goal {
 	return &goal{
 		at: now, extendedAt: now, ends: map[offsetmap.TopicPartition]int64{}, trusted: map[offsetmap.TopicPartition]int64{},
 		overdue: map[offsetmap.TopicPartition]bool{}, unfinished: map[offsetmap.TopicPartition]bool{},
-		writers: map[string]string{}, duplicates: map[offsetmap.TopicPartition][]proof.Example{},
+		writers: map[string]string{}, duplicates: map[offsetmap.TopicPartition][]proof.Example{}, staleOffsets: map[offsetmap.TopicPartition][]int64{},
 	}
 }
 

@@ -58,7 +58,7 @@ func (w *world) wantFault(v *Result, first, missing int64) statetopic.Fault {
 func TestRun_ProvesACopyAndContinuesInAnotherProcess(t *testing.T) {
 	inWorld(t, nil, func(w *world) {
 		w.Write(w.Source, 0, 10)
-		w.wantProven(w.run(Options{}), 10)
+		w.wantProven(w.run(Options{FromStart: true}), 10)
 
 		w.Write(w.Source, 0, 5)
 		w.Must(w.Source.DeleteRecords(orders.Topic, 0, 10)) // only the saved ledger knows these records now
@@ -198,6 +198,9 @@ func TestRun_FindsATruncatedTarget(t *testing.T) {
 				w.Write(w.Source, 0, later)
 				if f := w.wantFault(w.run(Options{}), end, 10-end); !f.Truncated || !strings.Contains(f.Detail, "the target was truncated") {
 					w.T.Errorf("got %+v, want the truncation as its cause", f)
+				}
+				if got, want := w.run(Options{FromStart: true}).Total.Copied, end+int64(later); got != want {
+					w.T.Errorf("a comparison from the start counts %d copies, want %d", got, want)
 				}
 			})
 		})
