@@ -76,7 +76,8 @@ const (
 // partition or topic is pending until the target has it.
 //
 // The journal records the first round, the last round, each round whose outcome or disruptions
-// differ from the previous one, and the last of each series of proven rounds.
+// differ from the previous one, and the last of each series of proven rounds. With [WithService], it records
+// that another producer has stopped at most once an hour.
 //
 // Follow returns the last proof. It ends:
 //
@@ -131,7 +132,7 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 			// accepts only proofs that the journal records.
 			verdict = errors.Join(verdict, w.record(ctx, before, nil))
 		}
-		if journaled == nil || differsForJournal(journaled, last) {
+		if journaled == nil || m.differsForJournal(journaled, last) {
 			journaled, verdict = last, w.record(ctx, last, verdict)
 		}
 		if o.Round != nil {
@@ -211,7 +212,7 @@ func (m *Migration) FollowOnce(ctx context.Context, plan *offsetmap.Plan, o Foll
 		return p, nil
 	case !isCopying(m.readJournal(ctx), plan): // another process has taken over meanwhile
 		return nil, nil //nolint:nilnil // see above
-	case !isFault(verdict) && !history.FoundEveryRecord(p.Outcome), isSaved(p, path):
+	case !isFault(verdict) && !history.FoundEveryRecord(p.Outcome), m.isSaved(p, path):
 		return p, nil
 	}
 	if err := w.record(ctx, p, verdict); errors.Is(err, ErrNotJournaled) {
@@ -235,20 +236,28 @@ func (w *watcher) isDue(ctx context.Context, length time.Duration) (bool, error)
 }
 
 // isSaved reports whether the proof in a file says all that matters of a later round.
-func isSaved(p *Proof, path string) bool {
+func (m *Migration) isSaved(p *Proof, path string) bool {
 	saved, err := ReadProof(path)
-	return err == nil && saved.ReachesEnd() && !differsForJournal(saved, p)
+	return err == nil && saved.ReachesEnd() && !m.differsForJournal(saved, p)
 }
 
 func isFault(verdict error) bool {
 	return errors.Is(verdict, ErrProofFailed) || errors.Is(verdict, ErrProgressWithoutRecords)
 }
 
+// writerMemory is how long the rounds leave another producer in the journal, so that one that writes
+// only now and then does not fill it. The state topic has the present state.
+const writerMemory = time.Hour
+
 // differsForJournal reports whether a later round changes what the journal must know.
-func differsForJournal(journaled, later *Proof) bool {
+func (m *Migration) differsForJournal(journaled, later *Proof) bool {
+	known := journaled.Disruptions
+	if m.hasStateTopic() && !later.Disruptions.Has(CauseOtherWriter) && later.CreatedAt.Sub(journaled.CreatedAt.Time) < writerMemory {
+		known = collect.Without(known, func(d Disruption) bool { return d.Cause == CauseOtherWriter })
+	}
 	moreDuplicates := later.Outcome == history.OutcomeTooManyRepeated && journaled.Repeated != later.Repeated
 	return moreDuplicates || journaled.Plan != later.Plan || journaled.Outcome != later.Outcome || len(journaled.Partitions) != len(later.Partitions) ||
-		!slices.Equal(journaled.Disruptions.causes(), later.Disruptions.causes())
+		!slices.Equal(known.causes(), later.Disruptions.causes())
 }
 
 // errFault ends the rounds; the verdict says why.

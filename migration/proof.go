@@ -40,7 +40,7 @@ type Proof struct {
 	// Shard is the part of the plan that was watched, null for all of it.
 	Shard *Shard `json:"shard"`
 	ProofCounts
-	// Lost counts the offsets whose loss was waived in the plan or for a repair.
+	// Lost counts the offsets whose loss was waived in the plan, for a repair, or for a topic whose copy has ended.
 	// They are not compared.
 	Lost       int64            `json:"lost"`
 	Partitions []PartitionProof `json:"partitions"` // sorted

@@ -192,7 +192,8 @@ func (m *Migration) startedCutover(plan *offsetmap.Plan, past *history.View) *se
 // proofsOf returns what the journal's proofs of a plan have found.
 func proofsOf(plan *offsetmap.Plan, h *history.Plan) service.Proofs {
 	p := service.Proofs{Failed: map[offsetmap.TopicPartition]service.Failure{}, Added: map[offsetmap.TopicPartition]int64{}, TopicIDs: map[string]offsetmap.TopicID{}}
-	for _, e := range h.Proofs.Unrepaired() {
+	p.RepairedUntil = h.Proofs.RepairedUntil
+	for _, e := range h.Proofs.Failed {
 		faults := e.Faults
 		if len(faults) == 0 { // older journals do not name them
 			for _, row := range plan.Body.Rows {
@@ -378,28 +379,46 @@ func (m *Migration) catchUp(ctx context.Context, plan *offsetmap.Plan) {
 	ctx, cancel := context.WithTimeout(ctx, stateTimeout)
 	defer cancel()
 	h := m.readJournal(ctx).Plan(plan.Digest)
-	var entries []journal.Entry
 	if r.Phase.InService() && h.RolledBack && !h.ReturnedToFlink {
-		entries = append(entries, journal.Entry{Act: journal.OpResume, CancelsRollback: true, Detail: "the rollback was canceled", Request: m.changeRequest("/resume")})
+		m.journalChange(ctx, r, journal.Entry{Act: journal.OpResume, CancelsRollback: true, Detail: "the rollback was canceled", Request: m.changeRequest("/resume")})
 	}
-	if r.Revision != "" && r.Pending == nil && (h.Update == nil || h.Update.Draft != r.Revision) {
-		e := journal.Entry{
-			Act: journal.OpUpdate, Draft: r.Revision, Config: r.Config, ConfigDigest: r.ConfigDigest, PreviousConfig: h.Config,
-			Detail: "made from another directory", Request: m.changeRequest("/config"), Supersedes: h.Proofs.RepairedBy(r.RepairedAt),
-		}
-		for name, t := range r.Topics {
-			if t.Epoch != plan.Digest && !accountedTopics(plan)[name] && !slices.Contains(h.AddedTopics, name) {
-				e.Topics = append(e.Topics, name)
-			}
-		}
-		slices.Sort(e.Topics)
-		entries = append(entries, e)
+	m.journalRevision(ctx, plan, h, r)
+}
+
+// journalRepair records a repair from elsewhere that has followed a failed proof of the plan. The
+// failure would otherwise count again if the state topic is lost or denied.
+func (m *Migration) journalRepair(ctx context.Context, plan *offsetmap.Plan, r statetopic.Record) {
+	if plan == nil || r.Origin != plan.Digest || r.RepairedAt.IsZero() {
+		return
 	}
-	for _, e := range entries {
-		e.Plan, e.Approved = plan.Digest, r.By
-		if err := m.perform(ctx, e, func(context.Context) error { return nil }); err != nil {
-			m.log.WarnContext(ctx, "the journal lacks an update of the connector", "connector", m.connector, "error", err)
+	past := m.readJournal(ctx)
+	if h := past.Plan(plan.Digest); isCopying(past, plan) && h.Updating == nil && len(h.Proofs.RepairedBy(r.RepairedAt)) > 0 {
+		m.journalRevision(ctx, plan, h, r)
+	}
+}
+
+// journalRevision records the last update of a record, unless the journal has it.
+func (m *Migration) journalRevision(ctx context.Context, plan *offsetmap.Plan, h *history.Plan, r statetopic.Record) {
+	if isKnown := h.Update != nil && h.Update.Draft == r.Revision; isKnown || r.Revision == "" || r.Pending != nil {
+		return
+	}
+	e := journal.Entry{
+		Act: journal.OpUpdate, Draft: r.Revision, Config: r.Config, ConfigDigest: r.ConfigDigest, PreviousConfig: h.Config,
+		Detail: "made from another directory", Request: m.changeRequest("/config"), Supersedes: h.Proofs.RepairedBy(r.RepairedAt),
+	}
+	for name, t := range collect.InOrder(r.Topics) {
+		if t.Epoch != plan.Digest && !accountedTopics(plan)[name] && !slices.Contains(h.AddedTopics, name) {
+			e.Topics = append(e.Topics, name)
 		}
+	}
+	m.journalChange(ctx, r, e)
+}
+
+// journalChange records an operation that another directory has carried out.
+func (m *Migration) journalChange(ctx context.Context, r statetopic.Record, e journal.Entry) {
+	e.Plan, e.Approved = r.Origin, r.By
+	if err := m.perform(ctx, e, func(context.Context) error { return nil }); err != nil {
+		m.log.WarnContext(ctx, "the journal lacks an update of the connector", "connector", m.connector, "error", err)
 	}
 }
 

@@ -3,6 +3,7 @@ package migration
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -85,6 +86,9 @@ func (m *Migration) statusOf(now *judge.Status, plan *offsetmap.Plan) *Status {
 	if s.Stage == StageEnded {
 		return s
 	}
+	s.NeedsRestart = now.Problems.Has(judge.TaskFailed, judge.RecordRefused, judge.NoTasks)
+	s.Unverified = now.Unverified
+	s.PartlyCompared = collect.SortedUnique(slices.Concat(now.DeletedTopics, now.PartlyCompared))
 	s.Topics = map[string]string{}
 	for _, c := range now.Copies {
 		s.Topics[c.Topic] = c.Target

@@ -48,11 +48,13 @@ func (w *watcher) verify(ctx context.Context) (*Proof, error) {
 	if !now.Managed { // a rollback has begun meanwhile
 		return nil, outcome.ErrNotInService
 	}
+	m.journalRepair(ctx, w.plan, now.Record)
 	if hasNoProof {
 		s := m.statusOf(now, w.plan)
 		return nil, hint.Next(s.stageErr(), "%s, %s", hint.Step(s.Next.Command), s.Next.Why)
 	}
 	p := m.proofOf(v)
+	p.Lost += now.LostInEndedTopics
 	p.Disruptions = disruptionsOf(now.Problems)
 	w.warnOfDrift(ctx, now)
 	verdict := m.verdictOn(p, now, w.plan)

@@ -99,6 +99,8 @@ type Status struct {
 	InService bool `json:"inService,omitempty"`
 	// UpdatePending is true if [Migration.UpdateWith] has a change of the config or the state to apply.
 	UpdatePending bool `json:"updatePending,omitempty"`
+	// NeedsRestart is true if the connector or a task has failed, or the connector has no tasks: see [UpdateOptions.OnlyRestart].
+	NeedsRestart bool `json:"needsRestart,omitempty"`
 	// Failure says what has failed. It is empty unless the stage is StageFailed, or a rollback has left a topic without a copy.
 	Failure Failure `json:"failure,omitempty"`
 	// Disruptions lists what has undone the cutover since the start. Why has their details too. Only a
@@ -140,6 +142,10 @@ type Status struct {
 	// retention removed before they were compared. The last proof covers neither.
 	Lost       int64 `json:"lost,omitempty"`
 	Uncompared int64 `json:"uncompared,omitempty"`
+	// PartlyCompared lists the deleted and removed topics whose last records the proof may not cover, sorted.
+	PartlyCompared []string `json:"partlyCompared,omitempty"`
+	// Unverified is true if new records are not compared: see [Service.Unverified].
+	Unverified bool `json:"unverified,omitempty"`
 	// Down describes each server that the migration needs, and that has not answered within seconds.
 	// Only package workspace sets it.
 	Down []string `json:"down,omitempty"`
@@ -396,7 +402,7 @@ func (s *Status) Err() error {
 	if explained := len(s.Disruptions) > 0 || down != nil; !explained || s.Failure != "" {
 		ofStage = s.stageErr()
 	}
-	err := errors.Join(s.Disruptions.err(s.InService), ofStage, down)
+	err := errors.Join(s.Disruptions.err(s.InService || s.Plan == ""), ofStage, down)
 	if inPause := s.NotCopyingSince != nil && len(s.Next.Command) > 0 && s.Next.Command[0] == "cutover"; inPause && down == nil {
 		if err == nil {
 			err = hint.Blockedf("nothing has been copied since %s, because a cutover has stopped the job and has not started the connector", s.NotCopyingSince)

@@ -74,9 +74,9 @@ func (m *Migration) awaitRunning(ctx context.Context) (connectrest.Status, error
 // restartIfFailed restarts what has failed, or a connector without tasks. It is an update, so it refuses if
 // the old job runs again, or if the connector would skip records.
 func (m *Migration) restartIfFailed(ctx context.Context, plan *offsetmap.Plan, by string) error {
-	tasks, _ := m.readTasks(ctx) // the start reads them again, and reports an error
-	lacksTasks := tasks.status.Connector.State == connectrest.StateRunning && len(tasks.status.Tasks) == 0
-	if !tasks.failed && !lacksTasks {
+	c, done := m.inService(plan, m.readJournal(ctx))
+	defer done()
+	if now, _ := c.Read(ctx); now == nil || !now.NeedsRestart() { // the start reports a server that cannot be read
 		return nil
 	}
 	_, err := m.update(ctx, plan, update.Request{OnlyRestart: true, By: by, Approve: func(string) error { return nil }}, nil)

@@ -49,6 +49,8 @@ type follower struct {
 type followed struct {
 	row    Result[*migration.Status] // of the last round
 	inTurn bool
+	// interrupt ends the present turn. It is nil unless all servers had answered when that turn began.
+	interrupt context.CancelFunc
 	// last is the result of the last turn. It counts only while the migration is in the run of which it was made.
 	last   turnResult
 	logged string

@@ -202,6 +202,10 @@ func TestSet_DryRunNeedsNoDraftForAConnectorInService(t *testing.T) {
 	if results, digest, err := s.Set.DryRun(t.Context()); err != nil || digest != "" {
 		t.Errorf("got %+v, the digest %q and %v; want nothing to cut over", results, digest, err)
 	}
+	s.must(s.workers.Delete(t.Context(), s.name)) // the state topic now has a connector that these workers lack
+	if results, _, err := s.Set.DryRun(t.Context()); err == nil || !strings.Contains(fmt.Sprint(results[0].Err), "If this is another job") {
+		t.Errorf("got %+v and %v, want a refusal of the connector's name", results, err)
+	}
 }
 
 // answerWorkersGroup makes the target describe a stable Connect group with one member, at the URL that is stored.
@@ -623,6 +627,9 @@ func TestUpdate_WorksAsBeforeIfTheStateTopicIsDenied(t *testing.T) {
 	s := newService(t, env, "orders")
 	if status := s.expect(migration.StageProven, 0, "accept"); !strings.Contains(strings.Join(status.Why, ""), "other directories") {
 		t.Errorf("got %q, want what cannot be noticed", status.Why)
+	}
+	if rows, err := env.Set.Status(t.Context()); err != nil || len(rows[0].Value.Next.Command) > 0 {
+		t.Errorf("got %+v and %v, want no sign-off in the directory's row before a restart test", rows[0].Value, err)
 	}
 	s.edit("tasks.max", "3")
 	s.apply()

@@ -88,10 +88,11 @@ func (s Set) DryRun(ctx context.Context) (results []Result[*migration.Draft], di
 	return results, digest, statedir.Write(s.draftPath(digest), drafts)
 }
 
-// isInService reports whether the connector is in service as the files describe it. One that differs may be another job's.
+// isInService reports whether the connector is in service as the files describe it. One that differs,
+// or that these workers do not have, may be another job's.
 func (w *Workspace) isInService(ctx context.Context, round *session.Round) bool {
 	status, err := round.Status(ctx, w.session())
-	return err == nil && status.InService && !status.UpdatePending
+	return err == nil && status.InService && !status.UpdatePending && !status.Disruptions.Has(migration.CauseConnectorDeleted)
 }
 
 // checkTargets refuses each draft with a target topic that another draft, or a migration that is cut over, has too.

@@ -17,7 +17,7 @@ import (
 // There are no results, and the only error is that the directory cannot be listed. If Follow.For is
 // set, Watch ends after that time, and also compares after a migration's rollback window.
 // Follow.BytesPerSecond applies to each proof. With o.Apply, Watch also keeps the connectors as the files say.
-// Otherwise it takes no lock. The other fields of o are ignored.
+// Otherwise it takes a lock only to journal a repair from another directory. The other fields of o are ignored.
 func (s Set) Watch(ctx context.Context, o WatchOptions) ([]Result[*migration.Proof], error) {
 	if err := o.check(); err != nil {
 		return nil, err

@@ -74,6 +74,9 @@ func (f *follower) beginTurns(ctx context.Context, rows []Result[*migration.Stat
 	for _, row := range rows {
 		m := cmp.Or(earlier[row.Name], new(followed))
 		f.followed[row.Name], m.row = m, row
+		if m.interrupt != nil && row.Value != nil && len(row.Value.Down) > 0 { // its retries would hold a slot for minutes
+			m.interrupt()
+		}
 		if m.runOf(row.Value) == "" || m.inTurn {
 			continue
 		}
@@ -112,9 +115,14 @@ func (f *follower) awaitTurn(ctx context.Context, m *followed, isBusy bool) bool
 		return false
 	}
 	defer func() { <-slots }()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	f.mu.Lock()
 	row, run, round := m.row, m.runOf(m.row.Value), f.latest
 	isDue := run != "" && f.followed[row.Name] == m && ctx.Err() == nil
+	if isDue && len(row.Value.Down) == 0 {
+		m.interrupt = cancel
+	}
 	round.turns.Add(1)
 	f.mu.Unlock()
 	defer round.turns.Done()
@@ -122,7 +130,11 @@ func (f *follower) awaitTurn(ctx context.Context, m *followed, isBusy bool) bool
 	if isDue {
 		result = f.takeTurn(ctx, &round.Round, row, isBusy)
 	}
+	if ctx.Err() != nil { // the status names the server that is down
+		result.err = nil
+	}
 	f.mu.Lock()
+	m.interrupt = nil
 	isNewLoss := result.hasLoss() && !m.last.hasLoss()
 	result.run = run
 	m.last = result

@@ -92,7 +92,8 @@ func (s Set) UpdateWith(ctx context.Context, o migration.UpdateOptions) (_ []Res
 	}
 	// Without a state directory, no cutover of this directory can be running.
 	_, noState := os.Stat(s.stateDir())
-	if applies := o.Approval.Digest != "" || o.Unattended; applies && noState == nil {
+	applies := o.Approval.Digest != "" || o.Unattended
+	if applies && noState == nil {
 		unlock, err := s.lock(ctx)
 		if err != nil {
 			return nil, "", err
@@ -104,6 +105,10 @@ func (s Set) UpdateWith(ctx context.Context, o migration.UpdateOptions) (_ []Res
 	dryRun := migration.UpdateOptions{Repair: o.Repair, CancelRollback: o.CancelRollback, OnlyRestart: o.OnlyRestart}
 	results := each(members, 8, func(w *Workspace) (*migration.Update, error) {
 		round.Share(ctx, w.session())
+		if logger := w.session().Logger; applies { // the update repeats the checks, and logs their warnings
+			w.session().Logger = nil
+			defer func() { w.session().Logger = logger }()
+		}
 		return w.update(ctx, dryRun)
 	})
 	digests := map[string]string{}
@@ -123,7 +128,7 @@ func (s Set) UpdateWith(ctx context.Context, o migration.UpdateOptions) (_ []Res
 	for _, name := range s.withoutFiles(ctx, &round, members, nil) {
 		results = append(results, Result[*migration.Update]{Name: name, Err: errNoFiles(name)})
 	}
-	if o.Approval.Digest == "" && !o.Unattended {
+	if !applies {
 		return results, digest, failure(results)
 	}
 

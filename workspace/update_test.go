@@ -438,7 +438,7 @@ func TestSet_UpdateAppliesAllDifferencesWithOneDigest(t *testing.T) {
 	a, b, refused := newService(t, env, "a"), newService(t, env, "b"), newService(t, env, "c")
 	env.AddMigration("running")
 	a.edit("tasks.max", "1", codecKey, "gzip")
-	b.edit(codecKey, "gzip")
+	b.edit(codecKey, "gzip", "taks.max", "3")
 	undo := refused.edit("source.cluster.alias", "another")
 	_, digest, err := env.Set.DryRunUpdate(t.Context())
 	if migration.ExitStatus(err) != migration.ExitBlocked {
@@ -450,7 +450,12 @@ func TestSet_UpdateAppliesAllDifferencesWithOneDigest(t *testing.T) {
 
 	a.apply() // as if the update of the set was killed here
 	approval := migration.Approval{Digest: digest, By: "li"}
+	var log strings.Builder
+	env.Set.Options.Logger = slog.New(slog.NewTextHandler(&log, nil))
 	results, err := env.Set.Update(t.Context(), approval)
+	if n := strings.Count(log.String(), "taks.max is an unknown key"); n != 1 {
+		t.Errorf("got the warning %d times, want it once:\n%s", n, &log)
+	}
 	var states []migration.UpdateState
 	for _, r := range results {
 		states = append(states, r.Value.State)

@@ -123,19 +123,17 @@ func (u *upkeep) plan(row Result[*migration.Status], files fileHashes) chore {
 		u.updates = backOff{}
 		u.files = files
 	}
-	lacksTasks := s.ConnectorState == "RUNNING" && s.Failure == migration.FailureStalled && len(s.Tasks) == 0
-	hasFailed := s.Tasks["FAILED"] > 0 || s.ConnectorState == "FAILED" || lacksTasks
-	if u.healthy++; hasFailed {
+	if u.healthy++; s.NeedsRestart {
 		u.healthy = 0
 	}
 	if u.healthy >= recoveredAfter {
 		u.restarts = backOff{}
 	}
-	if !s.UpdatePending && !hasFailed {
+	if !s.UpdatePending && !s.NeedsRestart {
 		u.err = nil
 	}
 	updateIsDue, restartIsDue := u.updates.isDue(), u.restarts.isDue()
-	return chore{row: row, update: s.UpdatePending && updateIsDue, restart: hasFailed && restartIsDue, inForceSince: u.inForceSince}
+	return chore{row: row, update: s.UpdatePending && updateIsDue, restart: s.NeedsRestart && restartIsDue, inForceSince: u.inForceSince}
 }
 
 // do makes an attempt, and reports whether it has changed the connector without success.

@@ -15,6 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/files/userfile"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/hint/outcome"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/steps/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/text/english"
@@ -84,6 +85,9 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 			return nil, err
 		}
 		_, verdict = w.Plan()
+		if verdict != nil && s.Connector.Start != "" {
+			verdict = restapi.WithText(verdict, "nothing was compared, because the new copy has not been started")
+		}
 		return nil, hint.Next(verdict, "{run:status}")
 	}
 	if proof != nil && successor(s, plan) != "" { // the exit status 1 makes a Job watch the new plan

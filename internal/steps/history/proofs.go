@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/text/english"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -19,8 +18,9 @@ import (
 type Proofs struct {
 	// Failed are the proofs that found a fault and that no later proof has superseded.
 	Failed []journal.Entry
-	// repaired has the File of each of those that a repair has followed.
-	repaired []string
+	// RepairedUntil is the time of the last of those that a repair has followed. A repair ends the faults
+	// of the copy, but it may accept a loss, so they still count against the plan's proof.
+	RepairedUntil time.Time
 	// Unprovable are the other such proofs, in which records were gone before they were compared.
 	Unprovable []journal.Entry
 	// Added has the last complete proof of each added partition.
@@ -60,8 +60,10 @@ func (h *Proofs) add(e *journal.Entry) {
 			h.Acknowledged = e
 		}
 	case journal.OpUpdate:
-		if e.Phase == journal.PhaseDone {
-			h.repaired = append(h.repaired, e.Supersedes...)
+		for _, failed := range h.Failed {
+			if e.Phase == journal.PhaseDone && slices.Contains(e.Supersedes, failed.File) {
+				h.RepairedUntil = failed.At
+			}
 		}
 	case journal.OpWatch:
 		h.Last = e
@@ -87,16 +89,10 @@ func (h *Proofs) addVerdict(e *journal.Entry) {
 	}
 }
 
-// Unrepaired returns the failed proofs that no repair has followed. A repair ends the faults of the copy,
-// but it may accept a loss, so the others still count against the plan's proof.
-func (h *Proofs) Unrepaired() []journal.Entry {
-	return collect.Without(h.Failed, func(e journal.Entry) bool { return slices.Contains(h.repaired, e.File) })
-}
-
 // RepairedBy returns the value of [journal.Entry.Supersedes] for a repair that was made at a time.
 func (h *Proofs) RepairedBy(at time.Time) (files []string) {
-	for _, e := range h.Unrepaired() {
-		if !e.At.After(at) {
+	for _, e := range h.Failed {
+		if e.At.After(h.RepairedUntil) && !e.At.After(at) {
 			files = append(files, e.File)
 		}
 	}

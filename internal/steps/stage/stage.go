@@ -515,6 +515,8 @@ func AfterProof(f Facts) Step {
 	case !files.SignedOff.IsZero():
 		return step("", fmt.Sprintf("%s accepted at %s; keep its report, its evidence and the savepoint until the rollback window has passed",
 			done, offsetmap.At(files.SignedOff)))
+	case untested && files.InSet: // a row has no room for what the sign-off needs first
+		return step("", "there is nothing to do")
 	case untested:
 		return step("accept", optional+"; the sign-off needs a restart test first (watch --mark-restart, restart the workers, watch --after-restart), "+
 			"or an attestation under acceptance.restart")

@@ -1,6 +1,7 @@
 package life
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
+	"github.com/flinkmm2/flinkmm2/internal/text/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
@@ -126,6 +128,9 @@ func TestStatus_NamesADeletedTopicOfAPattern(t *testing.T) {
 		l.observe("payments")
 		l.pass()
 		l.compareRecords()
+		if cell := tables.LastProof(l.status()); !strings.Contains(cell, "without the last records of payments") {
+			l.t.Errorf("a directory shows %q, want the deleted topic", cell)
+		}
 		if why := fmt.Sprint(l.status().Why); !strings.Contains(why, "except as noted") || !strings.Contains(why, "has deleted payments") {
 			l.t.Errorf("got %s, want a proof that leaves out the last records of payments", why)
 		}
@@ -347,6 +352,12 @@ func TestStatus_KeepsAKnownLossOfADeletedSourceUntilItIsAccepted(t *testing.T) {
 		if s := l.status(); migration.ExitStatus(s.Err()) == migration.ExitProof || s.Lost != 1 {
 			t.Errorf("got %v and %d lost records, want an accepted loss of 1", s.Err(), s.Lost)
 		}
+		l.must(l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
+			if p, err := w.Watch(ctx, workspace.WatchOptions{}); p == nil || p.Lost != 1 {
+				t.Errorf("the watch gives %+v and %v, want an accepted loss of 1", p, err)
+			}
+			return nil
+		}))
 	})
 }
 
@@ -359,6 +370,9 @@ func TestUpdate_AdoptsAStoppedNewCopyAfterTheLossOfTheState(t *testing.T) {
 		l.pass()
 		if s := l.status(); s.Stage != migration.StageStopped || !slices.Contains(s.Next.Command, "update") {
 			t.Fatalf("got the stage %s and %+v, want a stopped connector that an update adopts", s.Stage, s.Next)
+		}
+		if text := fmt.Sprint(l.watchAlone()); !strings.Contains(text, "is STOPPED") || strings.Contains(text, "cutover") {
+			t.Errorf("the watch gives %q, want the stopped connector, and no word of a cutover", text)
 		}
 		l.visit()
 		if s := l.status(); s.Stage != migration.StageSuspended {

@@ -262,3 +262,15 @@ func TestStatus_KeepsTheGapOfADeletedTopicWithoutARecord(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) { live(t, newCopySeed, happen, func(l *life) { l.usesPattern = true }) })
 }
+
+func TestWatch_RemembersARepairFromAnotherDirectoryDuringADenial(t *testing.T) {
+	afterCutover(t, func(l *life) {
+		l.resumeAfterLoss(firstOrders, false)
+		l.inClone(l.visit)
+		l.must(l.watchAlone())
+		defer l.target.Fault(kfake.Fault{Topic: stateTopic, Err: kerr.TopicAuthorizationFailed, Count: -1}).Remove()
+		if s := l.status(); s.Failure == migration.FailureProof {
+			l.t.Errorf("got %q, want no failure from before the repair", s.Why)
+		}
+	})
+}

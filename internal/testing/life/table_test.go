@@ -174,6 +174,9 @@ func TestRepair_NeedsAWaiverForKeysThatOnlyTheTargetHas(t *testing.T) {
 			l.put("later=1")
 			l.compareRecords()
 			l.wantProven("a waiver has accepted the keys")
+			l.put("k3=2")
+			l.must(l.watchWith(workspace.WatchOptions{FromStart: true}))
+			l.wantProven("the waiver still covers the other keys")
 		})
 	})
 }

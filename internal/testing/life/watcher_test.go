@@ -22,6 +22,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/text/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
@@ -356,6 +358,9 @@ func TestACopyWithoutComparisonsIsNeverProven(t *testing.T) {
 			l.must(err)
 			wantComparedOnce(t, u.Proof)
 			s, err := w.Status(ctx)
+			if err == nil && !strings.Contains(tables.LastProof(s), "connector.verify is false") {
+				t.Errorf("a directory shows %q, want the reason", tables.LastProof(s))
+			}
 			if err == nil && (len(u.Rewinds) != 1 || s.Stage != migration.StageRunning) {
 				t.Errorf("got %+v and the stage %s, want a repair and an unverified copy", u, s.Stage)
 			}
@@ -454,6 +459,39 @@ func TestWatcher_WaitsForARollbackToStopTheConnector(t *testing.T) {
 		l.beginRollback()
 		if before, after := beforeStop.Load().Status.Stage, w.after(1).Status.Stage; before != migration.StageProven || after != migration.StageRolledBack {
 			t.Errorf("the stage is %s before the stop and %s after it, want proven and rolled-back", before, after)
+		}
+	})
+}
+
+func TestWatcher_EndsAComparisonWhenTheWorkersDie(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		l.worker.Inject(connecttest.SilencePartition{Topic: "orders"})
+		w := l.startWatcher(migration.FollowOptions{Every: every})
+		defer w.stop()
+		time.Sleep(every/2 - time.Second/2)
+		l.must(l.produce("orders", 3))
+		time.Sleep(1500 * time.Millisecond) // the second comparison waits for the records
+		l.worker.Kill()
+		time.Sleep(every / 2)
+		if r := w.after(2); r.OffsetsErr == nil {
+			t.Errorf("got %+v, want the failed request of a later turn", r)
+		}
+	})
+}
+
+func TestWatcher_JournalsAnOccasionalProducerOnce(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		w := l.startWatcher(migration.FollowOptions{Every: every})
+		defer w.stop()
+		before := len(session.History(l.stateDir()).Entries)
+		for range 2 {
+			l.must(l.produceForeign(l.client(l.target), firstOrders, 1))
+			if r := w.after(3); len(r.Proof.Disruptions) > 0 {
+				t.Errorf("got %v, want no disruption once the producer is quiet", r.Proof.Disruptions)
+			}
+		}
+		if added := len(session.History(l.stateDir()).Entries) - before; added != 1 {
+			t.Errorf("the journal has %d new entries, want 1", added)
 		}
 	})
 }

@@ -46,8 +46,12 @@ func Lag(s *migration.Status) string {
 	}
 }
 
-// LastProof returns the outcome and the time of the last comparison, or "". It says since when, if that is not the copy's start.
+// LastProof returns the outcome and the time of the last comparison, or "". It adds what the comparison leaves out.
 func LastProof(s *migration.Status) string {
+	const unverified = " (connector.verify is false)"
+	if s.LastProof == "" && s.Unverified {
+		return "none" + unverified
+	}
 	if s.LastProof == "" {
 		return ""
 	}
@@ -60,6 +64,12 @@ func LastProof(s *migration.Status) string {
 	}
 	if s.Uncompared > 0 {
 		text += fmt.Sprintf(" (never compared: %s)", english.Count(s.Uncompared, "offset"))
+	}
+	if len(s.PartlyCompared) > 0 {
+		text += fmt.Sprintf(" (without the last records of %s)", english.Few(s.PartlyCompared))
+	}
+	if s.Unverified {
+		text += unverified
 	}
 	return text
 }
