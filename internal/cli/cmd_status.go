@@ -83,6 +83,7 @@ func (a *app) statusOfSet(ctx context.Context) error {
 	}
 	copiedBy := map[string]bool{}
 	var interrupted []string // continues a cutover whose job may still be stopping
+	cutover := []string{"cutover", "--dry-run"}
 	err := a.printValue(documentsOf(a, results), func(w io.Writer) {
 		tables.Line(w, "NAME", "TOPICS", "STAGE", "COPYING", "LAG", "LAST PROOF", "NEXT")
 		for _, r := range results {
@@ -91,6 +92,8 @@ func (a *app) statusOfSet(ctx context.Context) error {
 				copiedBy[r.Value.Copying] = true
 				if next := r.Value.Next.Command; slices.Contains(next, "cutover") && slices.Contains(next, "--by") {
 					interrupted = next
+				} else if slices.Contains(next, "cutover") && slices.Contains(next, "--approve") {
+					cutover = next
 				}
 			}
 		}
@@ -102,7 +105,7 @@ func (a *app) statusOfSet(ctx context.Context) error {
 	case interrupted != nil:
 		a.next(interrupted...)
 	case copiedBy["flink"] && !copiedBy["nothing"]:
-		a.next("cutover", "--dry-run")
+		a.next(cutover...)
 	}
 	return cmp.Or(err, verdict)
 }

@@ -109,9 +109,13 @@ func (a *app) update(ctx context.Context, o migration.UpdateOptions) (err error)
 	})
 	if isDryRun {
 		a.adviseApproval(results, o, digest)
+	} else if err == nil && a.pod == nil && slices.ContainsFunc(results, isNewCopy) { // a Helm release has its own watching process
+		a.next("watch")
 	}
 	return cmp.Or(err, printErr)
 }
+
+func isNewCopy(r workspace.Result[*migration.Update]) bool { return r.Value.Start != "" }
 
 // adviseApproval prints the command that applies the differences that are not refused.
 func (a *app) adviseApproval(results []workspace.Result[*migration.Update], o migration.UpdateOptions, digest string) {

@@ -179,12 +179,7 @@ func (a *app) watch(ctx context.Context, o workspace.WatchOptions, f watchFlags)
 			a.awaitScrape(ctx, a.metrics.Comparison)
 		}
 		if proof == nil && err == nil {
-			if verifies := s.Connector.Verify; verifies != nil && !*verifies && !o.FromStart {
-				a.note("nothing was compared, because connector.verify is false; {run:watch --from-start} compares once")
-			} else {
-				a.note("nothing was compared, because the connector is stopped or deleted on purpose")
-			}
-			return nil
+			return a.printNoProof(s, o)
 		}
 		verdict := a.printProof(proof, err)
 		if ofPlan := proof == nil || proof.Plan != ""; ofPlan && o.Follow != nil && ctx.Err() == nil {
@@ -193,6 +188,25 @@ func (a *app) watch(ctx context.Context, o workspace.WatchOptions, f watchFlags)
 		}
 		return a.afterWatch(o, proof, verdict)
 	})(ctx)
+}
+
+// noProofDocument is the output of a watch that had nothing to compare.
+type noProofDocument struct {
+	Connector string `json:"connector"`
+	Outcome   string `json:"outcome"`
+	Reason    string `json:"reason"`
+}
+
+// printNoProof says why a healthy copy was not compared.
+func (a *app) printNoProof(s *session.Session, o workspace.WatchOptions) error {
+	d := noProofDocument{Connector: s.Connector.Name, Outcome: "not-compared", Reason: "the connector is stopped or deleted on purpose"}
+	if verifies := s.Connector.Verify; verifies != nil && !*verifies && !o.FromStart {
+		d.Reason = "connector.verify is false"
+		a.note("nothing was compared, because %s; {run:watch --from-start} compares once", d.Reason)
+	} else {
+		a.note("nothing was compared, because %s", d.Reason)
+	}
+	return a.printValue(d, func(io.Writer) {})
 }
 
 // watchSet proves or follows the migrations of a directory.
@@ -210,6 +224,10 @@ func (a *app) watchSet(ctx context.Context, o workspace.WatchOptions, f watchFla
 		}
 		defer stop()
 		o.Rounds = metrics.Rounds
+	}
+	if plain := a.errs; o.Follow != nil {
+		a.errs = timedLog{plain}
+		defer func() { a.errs = plain }()
 	}
 	if !a.isSet {
 		return a.inService(func(ctx context.Context, s *session.Session) error {
@@ -272,8 +290,31 @@ func summaryOf(p *migration.Proof) string {
 	if len(open) > 0 {
 		clauses = append(clauses, "no proof of "+english.List(open, 3))
 	}
-	return fmt.Sprintf("%s: %s, %d copied, missing %d, pending %d, duplicates %d%s%s",
-		outcomeLabel(p), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Pending, p.Repeated, otherRecords(p), limitClauses(clauses))
+	return fmt.Sprintf("%s: %s, %d copied, missing %d, pending %d, duplicates %d%s%s%s",
+		outcomeLabel(p), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Pending, p.Repeated, otherFaults(p), otherRecords(p), limitClauses(clauses))
+}
+
+// otherFaults continues a list of counts with those that a healthy copy does not have.
+func otherFaults(p *migration.Proof) (text string) {
+	if p.Altered > 0 {
+		text += fmt.Sprintf(", altered %d", p.Altered)
+	}
+	if p.OutOfOrder > 0 {
+		text += fmt.Sprintf(", out of order %d", p.OutOfOrder)
+	}
+	if p.Lost > 0 {
+		text += acceptedLoss(p)
+	}
+	return text
+}
+
+// acceptedLoss continues a list of counts with the waived offsets. The proof of a plan does not count
+// those of a repair, but names them in an unprovable partition, which a total of 0 would contradict.
+func acceptedLoss(p *migration.Proof) string {
+	if p.Lost == 0 && slices.ContainsFunc(p.Partitions, func(one migration.PartitionProof) bool { return one.Outcome == "unprovable" }) {
+		return ""
+	}
+	return fmt.Sprintf(", accepted as lost %d", p.Lost)
 }
 
 // outcomeLabel keeps the proof of a disrupted or undone cutover, or of an unverified copy, from reading as a plain success.
@@ -389,9 +430,9 @@ func proofEnd(w io.Writer, p *migration.Proof) {
 	if !p.ReachesEnd() {
 		fmt.Fprintf(w, "limited by --until %s, ", p.Until)
 	}
-	fmt.Fprintf(w, "%s, %s, %d copied, missing %d, altered %d, out of order %d, duplicates %d%s, accepted as lost %d%s\n",
+	fmt.Fprintf(w, "%s, %s, %d copied, missing %d, altered %d, out of order %d, duplicates %d%s%s%s\n",
 		english.Count(len(p.Partitions), "partition"), english.Count(p.Records, "record"),
-		p.Copied, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, otherRecords(p), p.Lost, limitClauses(p.Limits()))
+		p.Copied, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, otherRecords(p), acceptedLoss(p), limitClauses(p.Limits()))
 }
 
 // watchFlags are the flags of watch.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
+	"github.com/flinkmm2/flinkmm2/migration"
 )
 
 func TestWatch_OnADirectory(t *testing.T) {
@@ -53,7 +54,11 @@ func TestWatch_OnADirectory(t *testing.T) {
 		defer errs.Close()
 		ended <- run(ctx, []string{"-f", env.Set.Dir, "watch", "--follow", "--every", "100ms", "--metrics-addr", "127.0.0.1:0"}, io.Discard, errs)
 	}()
-	first, _ := bufio.NewReader(said).ReadString('\n')
+	lines := bufio.NewReader(said)
+	first, _ := lines.ReadString('\n')
+	if second, _ := lines.ReadString('\n'); !regexp.MustCompile(`^[\d-]+T[\d:]+Z \w`).MatchString(second) {
+		t.Errorf("the log has %q, want a line that begins with its time", second)
+	}
 	go func() { _, _ = io.Copy(io.Discard, said) }()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSpace(strings.TrimPrefix(first, "metrics: ")), nil)
 	var metrics []byte
@@ -77,5 +82,22 @@ func TestWatch_OnADirectory(t *testing.T) {
 	}
 	if interrupt(); <-ended != 0 {
 		t.Error("want the exit status 0 after a signal")
+	}
+}
+
+func TestSummaryOf_NamesEachKindOfLoss(t *testing.T) {
+	t.Parallel()
+	p := &migration.Proof{ProofCounts: migration.ProofCounts{Altered: 1, OutOfOrder: 2}, Lost: 3}
+	if got, want := summaryOf(p), "altered 1, out of order 2, accepted as lost 3"; !strings.HasSuffix(got, want) {
+		t.Errorf("got %q, want it to end with %q", got, want)
+	}
+}
+
+func TestProofEnd_DoesNotDenyTheWaiverOfAnUnprovablePartition(t *testing.T) {
+	t.Parallel()
+	var out strings.Builder
+	proofEnd(&out, &migration.Proof{Partitions: []migration.PartitionProof{{Outcome: "unprovable"}}})
+	if !strings.HasSuffix(out.String(), "duplicates 0\n") {
+		t.Errorf("got %q, want no count of accepted losses", &out)
 	}
 }

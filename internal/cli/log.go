@@ -97,6 +97,16 @@ func (r router) printNamed(record slog.Record) {
 	}
 }
 
+// timedLog begins each message of a process that runs for days with its time.
+type timedLog struct{ to io.Writer }
+
+func (l timedLog) Write(message []byte) (int, error) {
+	if _, err := fmt.Fprintf(l.to, "%s %s", time.Now().UTC().Format(time.RFC3339), message); err != nil {
+		return 0, err
+	}
+	return len(message), nil
+}
+
 // attrOf returns a record's attribute of a type, or the zero value.
 func attrOf[T slog.LogValuer](record slog.Record) (value T) {
 	for a := range record.Attrs {
