@@ -467,7 +467,7 @@ func (n *initializer) generateConfig(ctx context.Context) error {
 		return err
 	}
 	if t.Version, err = (preflight.Facts{Plugins: offsetmap.Known(plugins)}).MirrorVersion(); err != nil {
-		return err
+		return fmt.Errorf("the workers' MirrorMaker 2 plugin: %w; check that they have the connect-mirror jars of their own Kafka version", err)
 	}
 	if t.ExactlyOnceWorkers, err = preflight.ExactlyOnceWorkers(ctx, workers); err != nil {
 		return err
