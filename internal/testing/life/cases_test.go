@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -100,10 +101,23 @@ func TestStatus_WaitsForARollbackToStopTheConnector(t *testing.T) {
 	afterCutover(t, func(l *life) {
 		rebalance := l.worker.Inject(connecttest.Rebalance{Requests: connecttest.Requests{Path: "/connectors/copy/stop"}})
 		time.AfterFunc(8*time.Second, rebalance.Remove)
-		stage := make(chan migration.Stage, 1)
-		time.AfterFunc(4*time.Second, func() { stage <- l.status().Stage })
-		l.beginRollback()
-		if got := <-stage; got != migration.StageRollingBack && got != migration.StageRolledBack {
+		w, err := workspace.Open(l.path(), programOptions())
+		l.must(err)
+		defer w.Close()
+		var status *migration.Status
+		var reading sync.WaitGroup
+		reading.Go(func() {
+			time.Sleep(4 * time.Second)
+			status, err = w.Status(l.ctx)
+		})
+		l.must(l.run(&process{}, func(ctx context.Context, other *workspace.Workspace) error {
+			defer reading.Wait() // the status uses the connections of this process
+			_, err := other.Rollback(ctx, workspace.RollbackOptions{})
+			return err
+		}))
+		l.rollingBack = true
+		l.must(err)
+		if got := status.Stage; got != migration.StageRollingBack && got != migration.StageRolledBack {
 			t.Errorf("got the stage %s, want that of the rollback", got)
 		}
 	})
