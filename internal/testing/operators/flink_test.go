@@ -398,15 +398,14 @@ func TestFlinkOperator_StartsIfTheJobManagerIsRemovedDuringTheChecks(t *testing.
 // A serviceClient reaches a JobManager through a Service. It calls afterFailure once it has given up.
 type serviceClient struct {
 	*flinkrest.Client
-	isDeleted    unlessDeleted
 	afterFailure func()
 }
 
 // unlessDeleted is a transport that finds no host once it returns true.
-type unlessDeleted func() bool
+type unlessDeleted func(*http.Request) bool
 
 func (isDeleted unlessDeleted) RoundTrip(r *http.Request) (*http.Response, error) {
-	if isDeleted() {
+	if isDeleted(r) {
 		return nil, &net.DNSError{Err: "no such host", Name: r.URL.Host, IsNotFound: true}
 	}
 	return http.DefaultTransport.RoundTrip(r)
@@ -414,15 +413,7 @@ func (isDeleted unlessDeleted) RoundTrip(r *http.Request) (*http.Response, error
 
 func (c *serviceClient) Evidence(ctx context.Context, job flinkrest.Job) (flinkrest.Evidence, error) {
 	e, err := c.Client.Evidence(ctx, job)
-	if errors.Is(e.Job.Err(), flinkrest.ErrUnreachable) {
-		c.afterFailure()
-	}
-	return e, err
-}
-
-func (c *serviceClient) EvidenceAfter(ctx context.Context, job flinkrest.Stopped) (flinkrest.Evidence, error) {
-	e, err := c.Client.EvidenceAfter(ctx, job)
-	if c.isDeleted() {
+	if e.Checkpoints.Err() != nil {
 		c.afterFailure()
 	}
 	return e, err
@@ -431,14 +422,16 @@ func (c *serviceClient) EvidenceAfter(ctx context.Context, job flinkrest.Stopped
 func TestFlinkOperator_StartsIfTheServiceIsDeletedBeforeTheResourceSaysSo(t *testing.T) {
 	t.Parallel()
 	j := startOwnedJob(t, flinkDeployments)
-	service := &serviceClient{
-		isDeleted: func() bool {
-			return j.operator.resource(t).Spec.Config["kubernetes.operator.jm-deployment.shutdown-ttl"] != ""
-		},
-		afterFailure: sync.OnceFunc(func() { j.operator.control(t, 200*time.Millisecond, j.operator.reconcile) }),
-	}
+	var isApproved, isDeleted atomic.Bool
+	deletedDuringACheck := unlessDeleted(func(r *http.Request) bool {
+		if isApproved.Load() && strings.HasSuffix(r.URL.Path, "/checkpoints") {
+			isDeleted.Store(true)
+		}
+		return isDeleted.Load()
+	})
+	service := &serviceClient{afterFailure: sync.OnceFunc(func() { j.operator.control(t, 200*time.Millisecond, j.operator.reconcile) })}
 	var err error
-	service.Client, err = flinkrest.New(j.Flink, flinkrest.WithTransport(service.isDeleted))
+	service.Client, err = flinkrest.New(j.Flink, flinkrest.WithTransport(deletedDuringACheck))
 	must(t, err)
 	j.options.Steps = append(j.options.Steps, migration.WithFlink(service, flinkrest.Job{}))
 	w := j.open(t)
@@ -446,6 +439,7 @@ func TestFlinkOperator_StartsIfTheServiceIsDeletedBeforeTheResourceSaysSo(t *tes
 	j.operator.round(t)
 	j.operator.stop()
 	_, err = w.Cutover(t.Context(), workspace.CutoverOptions{ConfirmPlan: func(_ context.Context, halted *migration.CutoverResult) (migration.Approval, error) {
+		isApproved.Store(true)
 		return migration.Approval{Digest: halted.Plan.Digest, By: "ana"}, nil
 	}})
 	must(t, err)
