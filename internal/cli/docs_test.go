@@ -171,7 +171,7 @@ func TestDocsInChineseHaveTheSameCommands(t *testing.T) {
 	t.Parallel()
 	pages := docPages(t, docsRoot)
 	for _, name := range []string{
-		"README", "chart/README", "docs/how-it-works", "docs/getting-started", "docs/running", "docs/rollback", "docs/troubleshooting", "docs/steps",
+		"README", "chart/README", "docs/how-it-works", "docs/getting-started", "docs/running", "docs/rollback", "docs/troubleshooting", "docs/steps", "docs/consumers",
 	} {
 		if got, want := pages[name+".zh-CN.md"].outline(), pages[name+".md"].outline(); got != want {
 			t.Errorf("%s.zh-CN.md has\n%s\n\nand the English page\n%s", name, got, want)
