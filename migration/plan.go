@@ -118,14 +118,10 @@ type checkResult struct {
 // nothing. Blocking findings are returned in the report, not as an error.
 //
 // After a rollback has returned the topics to Flink, a savepoint from before that rollback
-// is a blocking finding. If the connector is already in service, and the request is not for a later
-// wave, an error says so, because the findings then need no fix.
+// is a blocking finding.
 func (m *Migration) Preflight(ctx context.Context, req PlanRequest) (preflight.Report, error) {
 	ctx, end := m.beginStep(ctx, "preflight", nil)
 	result, err := m.runChecks(ctx, m.planInput(req))
-	if err == nil && result.report.Err() != nil && len(req.Earlier) == 0 {
-		err = m.refuseIfInService(ctx, m.readJournal(ctx))
-	}
 	end(cmp.Or(err, result.report.Err()))
 	return result.report, err
 }
@@ -280,7 +276,10 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	question.Tolerates = m.toleratingMovedKeys(req.tolerates)
 	question.Earlier = earlierWaves(req.Earlier, facts)
 	later := m.readJournal(ctx)
-	question.OwnRuns = m.ownRuns(ctx, later, facts)
+	question.OwnRuns, err = m.ownRuns(ctx, later, facts)
+	if err != nil {
+		return none, err
+	}
 	question.EarlierFindings = earlierFindings(later, question.Earlier, req.Earlier, facts)
 	question.OtherActs = m.otherOperators(past, later)
 	question.Running = req.Running

@@ -331,11 +331,6 @@ func (m *Migration) checkNotInService(ctx context.Context) error {
 	if past.LastResume != nil {
 		return nil
 	}
-	return m.refuseIfInService(ctx, past)
-}
-
-// refuseIfInService fails if the stored state says that the connector has replaced its job.
-func (m *Migration) refuseIfInService(ctx context.Context, past *history.View) error {
 	ctx, cancel := context.WithTimeout(ctx, stateTimeout)
 	defer cancel()
 	c, done := m.inService(nil, past)

@@ -2,6 +2,8 @@ package migration
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -115,19 +117,24 @@ func (o *observer) settledEarlier(past *history.View, seen engine.Observed) bool
 
 // ownRuns returns what the journal explains about the connector's offsets and active topics.
 // If the journal was lost after a rollback, the state topic takes its place.
-func (m *Migration) ownRuns(ctx context.Context, past *history.View, f preflight.Facts) preflight.OwnRuns {
+func (m *Migration) ownRuns(ctx context.Context, past *history.View, f preflight.Facts) (preflight.OwnRuns, error) {
 	connector := valueOf(f.Connector)
 	stored, _ := mirrorOffsets(connector.Config["source.cluster.alias"], valueOf(f.Stored)) // the check offsets/unknown reports a failure
 	digests := engine.DigestByTopic(stored.Offsets)
 	own := preflight.OwnRuns{Offsets: past.OwnOffsets(digests), ActiveTopics: past.OwnActiveTopics()}
 	if past.LastResume != nil || len(own.Offsets) == len(digests) || !m.hasStateTopic() {
-		return own
+		return own, nil
 	}
 	c, done := m.inService(nil, past)
 	defer done()
-	record, _ := c.ReadRecord(ctx) // without it, offsets/skip blocks
+	ctx, cancel := context.WithTimeout(ctx, stateTimeout)
+	defer cancel()
+	record, err := c.ReadRecord(ctx)
+	if err != nil && !errors.Is(err, statetopic.ErrDenied) {
+		return own, fmt.Errorf("find out whether a rollback explains the connector's offsets: %w", err)
+	}
 	if record.Phase != statetopic.Returned && record.Phase != statetopic.Cutover {
-		return own
+		return own, nil
 	}
 	for topic, digest := range collect.InOrder(digests) {
 		if digest == digestOfEnds(record, topic) {
@@ -135,5 +142,5 @@ func (m *Migration) ownRuns(ctx context.Context, past *history.View, f preflight
 			own.ActiveTopics = append(own.ActiveTopics, record.Topics[topic].Target)
 		}
 	}
-	return own
+	return own, nil
 }

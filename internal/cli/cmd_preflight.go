@@ -14,10 +14,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
+	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/steps/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/text/english"
 	"github.com/flinkmm2/flinkmm2/internal/text/tables"
+	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -65,6 +68,9 @@ whether the target has them. These records go only to stdout, never to a file.`,
 			if err != nil {
 				return fmt.Errorf("preflight: %w", err)
 			}
+			if a.output == "table" && len(request.Earlier) == 0 && hasReplacedJob(ctx, s, report) { // the fixes of the findings would harm the copy
+				return hint.Next(hint.Blockedf("preflight: connector %s is already in service, so there is nothing to cut over", s.Connector.Name), "{run:status}")
+			}
 			a.topics = report.Topics
 			d := report.Document(time.Now(), s.Names(nil))
 			if err := a.printValue(d, func(w io.Writer) {
@@ -88,6 +94,17 @@ whether the target has them. These records go only to stdout, never to a file.`,
 		})
 	cmd.Flags().BoolVar(&show, "show-records", false, "print records around each cutover offset, with their keys and values")
 	return cmd
+}
+
+// hasReplacedJob reports whether a report is blocked because its connector is in service.
+func hasReplacedJob(ctx context.Context, s *session.Session, report preflight.Report) bool {
+	if !slices.ContainsFunc(report.Findings, func(f offsetmap.Finding) bool { return f.Check == checkid.ConnectorState }) {
+		return false
+	}
+	var round session.Round
+	defer round.Close()
+	status, err := round.Status(ctx, s)
+	return err == nil && (status.Stage == migration.StageRunning || status.Stage == migration.StageProven)
 }
 
 // exceptChecks removes the findings of the given checks.
