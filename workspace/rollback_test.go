@@ -51,8 +51,8 @@ func TestStatus_SaysWhetherTheJobCopiesAfterARollback(t *testing.T) {
 	s.prove()
 	back, err := s.open().Rollback(t.Context(), rollbackTo(filepath.Join(t.TempDir(), "new")))
 	s.must(err)
-	if proof, err := s.open().Watch(t.Context(), workspace.WatchOptions{}); proof == nil || !errors.Is(err, migration.ErrNoProgress) {
-		t.Errorf("the watch gives %v, want a proof, and the error that nothing copies", err)
+	if proof, err := s.open().Watch(t.Context(), workspace.WatchOptions{}); proof == nil || err != nil {
+		t.Errorf("the watch gives %v, want a proof", err)
 	}
 	entries := session.History(s.stateDir()).Entries
 	stop := entries[slices.IndexFunc(entries, func(e journal.Entry) bool { return e.Act == journal.OpStop && e.Phase == journal.PhaseDone })]
@@ -66,6 +66,8 @@ func TestStatus_SaysWhetherTheJobCopiesAfterARollback(t *testing.T) {
 	s.writeAt(time.Now().Add(-time.Hour), s.Source, s.Target)
 	wantText(t, fmt.Sprint(s.expect(migration.StageHandedBack, 0, "").Why), "may run elsewhere")
 	s.writeAt(time.Now().Add(-time.Hour/2), s.Source)
+	wantText(t, s.expect(migration.StageHandedBack, migration.ExitNoProgress, "").Next.Why, "latest checkpoint")
+	s.must(s.Target.DeleteRecords("orders", 0, -1)) // retention removes the job's last copy
 	wantText(t, s.expect(migration.StageHandedBack, migration.ExitNoProgress, "").Next.Why, "latest checkpoint")
 
 	s.DeleteTopic(s.Target, statetopic.Default)

@@ -63,7 +63,7 @@ type WatchOptions struct {
 // [migration.Disruption]. Otherwise it is the verdict of [migration.Migration.Watch], and
 // the proof says what was found. The proof is nil if nothing was compared, or if the plan was replaced meanwhile.
 // Both results are nil for a connector that is stopped or deleted on purpose, or whose connector.verify is false,
-// unless its status has a problem. After a rollback, the error wraps [migration.ErrNoProgress] until the old job runs.
+// unless its status has a problem. After a rollback, it logs a warning until the old job runs.
 func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof, error) {
 	if err := o.check(); err != nil {
 		return nil, err
@@ -98,7 +98,9 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 	}
 	verdict = s.KeepVerdict(shardFile(statedir.Proof, o.Shard), proof, verdict)
 	if verdict == nil && proof.RolledBack && o.Follow == nil {
-		return proof, w.checkSomethingCopies(ctx)
+		if err := w.checkSomethingCopies(ctx); err != nil { // not a failure, because a script may start Flink only after this proof
+			s.Warnf("%v", err)
+		}
 	}
 	status := migration.ExitStatus(verdict)
 	incomplete := status == migration.ExitNotProven || status == migration.ExitNoProgress

@@ -142,11 +142,18 @@ func lastCopies(ctx context.Context, s *service.Snapshot, topics []*service.Topi
 				return nil, err
 			}
 			for _, r := range records {
-				copied[t.Name] = max(copied[t.Name], r.Timestamp.UnixMilli())
+				at := r.Timestamp.UnixMilli()
+				if r.Timestamp.After(s.Now().Add(longestJobDelay)) { // a timestamp in the future would hide the job's end
+					at = 0
+				}
+				copied[t.Name] = max(copied[t.Name], at)
 			}
 		}
 		if _, found := copied[t.Name]; !found { // the target has grown, so retention has removed the copies
 			copied[t.Name] = 0
+			if retention := s.Target.Describe(ctx, []string{t.Target})[t.Target].Retention; retention > 0 {
+				copied[t.Name] = s.Now().Add(-retention).UnixMilli() // a newer copy would still be there
+			}
 		}
 	}
 	return copied, nil
@@ -158,16 +165,30 @@ func endOfCopies(ctx context.Context, s *service.Snapshot, topics []*service.Top
 	if waiting.IsZero() {
 		return time.Time{}, nil
 	}
+	written := sumOfEnds(ctx, s, topics)
 	if err := s.Sleep(ctx, min(s.Observation, longestJobSilence)); err != nil {
 		return time.Time{}, err
 	}
-	later, err := lastCopies(ctx, s, collect.Without(topics, func(t *service.Topic) bool { return copied[t.Name] == 0 }))
+	if sumOfEnds(ctx, s, topics) != written {
+		return time.Time{}, nil
+	}
+	later, err := lastCopies(ctx, s, collect.Without(topics, func(t *service.Topic) bool { return !s.WaivesWriters(t) }))
 	for name, last := range later {
 		if last != copied[name] {
 			return time.Time{}, nil
 		}
 	}
 	return waiting, err
+}
+
+// sumOfEnds adds the present end offsets of the target topics that have no other producers.
+func sumOfEnds(ctx context.Context, s *service.Snapshot, topics []*service.Topic) (sum int64) {
+	for _, t := range collect.Without(topics, s.WaivesWriters) {
+		for _, log := range peek.Open(ctx, s.Target.Client, kgo.ReadUncommitted(), t.Target)[t.Target].Logs {
+			sum += log.End
+		}
+	}
+	return sum
 }
 
 // overdueSince returns the timestamp of an old source record that is newer than the job's last copy of any topic, or the zero time.
