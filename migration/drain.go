@@ -155,6 +155,9 @@ func (m *Migration) tryRollbackDrain(ctx context.Context, plan *offsetmap.Plan) 
 	if past.Plan(plan.Digest).StartConflict { // the connector may be skipping records, so it must stop at once
 		return none, nil
 	}
+	if status, err := m.Status(ctx, plan); err == nil && status.Err() != nil { // so must a faulty copy, or one beside the old job
+		return none, nil
+	}
 	seen := (&observer{m: m, plan: plan, goal: engine.Rollback}).observeAfter(ctx, past)
 	d := m.newRollbackDrain(plan, past, seen)
 	if blockers, _ := d.try(ctx, "as a trial of the drain"); len(blockers) > 0 {

@@ -22,7 +22,7 @@ func TestApply_ADrainHaltsAndContinuesByItsHints(t *testing.T) {
 	r.run("orders approve", 0, "A waiver by li skips group billing", "done and proven")
 
 	r.set("orders", "{accept: [], rollback: {by: li}}")
-	r.run("orders rollback", fails+3, "!start the Flink job")
+	r.run("orders rollback", 3, "!start the Flink job")
 	r.follow(r.awaitStatus("orders.rollback", "the connector was not stopped", waiver, "attempt: 2.*to wait again"))
 	r.set("orders", accept)
 	r.rollBack("orders", flink)
