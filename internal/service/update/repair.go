@@ -320,7 +320,9 @@ func (u *updater) withRewind(recorded statetopic.Topic, t *service.Topic, r Rewi
 	u.Record.Lost += r.Lost + int64(len(skipped)-len(kept.Skipped))
 	kept.Skipped = skipped
 	kept.Lost += r.Lost - r.staleKeys
-	kept.StaleOffsets = r.staleOffsets
+	if len(r.staleOffsets) > 0 { // otherwise the table may not have been compared
+		kept.StaleOffsets = r.staleOffsets
+	}
 	if r.staleKeys > 0 {
 		u.Record.Lost -= kept.StaleKeys // the new count includes those that are left
 		kept.StaleKeys, kept.StaleSum = r.staleKeys, t.Partition(r.Partition).Ledger.Table().StaleSum

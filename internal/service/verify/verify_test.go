@@ -2,6 +2,7 @@ package verify
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -56,18 +57,22 @@ func (w *world) wantFault(v *Result, first, missing int64) statetopic.Fault {
 }
 
 func TestRun_ProvesACopyAndContinuesInAnotherProcess(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
-		w.Write(w.Source, 0, 10)
-		w.wantProven(w.run(Options{FromStart: true}), 10)
+	for _, first := range []Options{{}, {FromStart: true}} {
+		t.Run(fmt.Sprint("FromStart=", first.FromStart), func(t *testing.T) {
+			inWorld(t, nil, func(w *world) {
+				w.Write(w.Source, 0, 10)
+				w.wantProven(w.run(first), 10)
 
-		w.Write(w.Source, 0, 5)
-		w.Must(w.Source.DeleteRecords(orders.Topic, 0, 10)) // only the saved ledger knows these records now
-		v := w.run(Options{})
-		w.wantProven(v, 15)
-		if v.Uncompared != 0 {
-			w.T.Errorf("got %d uncompared offsets, want none", v.Uncompared)
-		}
-	})
+				w.Write(w.Source, 0, 5)
+				w.Must(w.Source.DeleteRecords(orders.Topic, 0, 10)) // only the saved ledger knows these records now
+				v := w.run(Options{})
+				w.wantProven(v, 15)
+				if v.Uncompared != 0 {
+					w.T.Errorf("got %d uncompared offsets, want none", v.Uncompared)
+				}
+			})
+		})
+	}
 }
 
 func TestRun_KeepsAGapAfterItsRecordsExpire(t *testing.T) {
