@@ -44,17 +44,35 @@ func (w *Worker) listPlugins(r *request) (answer, *restError) {
 	return jsonAnswer(http.StatusOK, plugins), nil
 }
 
-// definition is ConfigKeyInfo, without the documentation.
-func (w *Worker) definition(name string, k configKey) map[string]any {
-	d := map[string]any{
-		"name": name, "type": k.kind, "required": k.required, "default_value": k.fallback,
-		"importance": k.importance, "documentation": "", "group": nil, "width": k.width,
-		"display_name": k.displayName, "dependents": []string{},
+// configKeyInfo is Connect's description of a config key. Its version decides which field has the order.
+type configKeyInfo struct {
+	Name          string   `json:"name"`
+	Type          string   `json:"type"`
+	Required      bool     `json:"required"`
+	Default       *string  `json:"default_value"`
+	Importance    string   `json:"importance"`
+	Documentation string   `json:"documentation"`
+	Group         *string  `json:"group"`
+	Width         string   `json:"width"`
+	DisplayName   string   `json:"display_name"`
+	Dependents    []string `json:"dependents"`
+	Order         *int     `json:"order,omitempty"`
+	OrderInGroup  *int     `json:"order_in_group,omitempty"`
+}
+
+func (w *Worker) definition(name string, k configKey) *configKeyInfo {
+	d := &configKeyInfo{
+		Name: name, Type: k.kind, Required: k.required, Default: k.fallback,
+		Importance: k.importance, Width: k.width, DisplayName: k.displayName, Dependents: []string{},
 	}
 	if k.group != "-" {
-		d["group"] = k.group
+		d.Group = &k.group
 	}
-	d[w.opts.version.definitionOrderKey()] = k.order
+	if w.opts.version.hasOrderInGroup() {
+		d.OrderInGroup = &k.order
+	} else {
+		d.Order = &k.order
+	}
 	return d
 }
 
@@ -62,7 +80,7 @@ func (w *Worker) getPluginConfig(r *request) (answer, *restError) {
 	if !isMirrorSource(r.name()) {
 		return answer{}, notFound("Unknown plugin %s.", r.name())
 	}
-	var definitions []any
+	var definitions []*configKeyInfo
 	for _, k := range w.opts.keys {
 		definitions = append(definitions, w.definition(k.name, k))
 	}
@@ -95,32 +113,46 @@ func (w *Worker) validatePlugin(r *request) (answer, *restError) {
 	return jsonAnswer(http.StatusOK, w.validation(class, w.opts.validateConfig(cfg))), nil
 }
 
-// validation is ConfigInfos.
-func (w *Worker) validation(class string, reports []keyReport) map[string]any {
-	errorCount := 0
-	var groups []string
-	configs := []any{}
+// configInfos is the result of a validation.
+type configInfos struct {
+	Name       string       `json:"name"`
+	ErrorCount int          `json:"error_count"`
+	Groups     []string     `json:"groups"`
+	Configs    []configInfo `json:"configs"`
+}
+
+type configInfo struct {
+	Definition *configKeyInfo  `json:"definition"`
+	Value      configValueInfo `json:"value"`
+}
+
+type configValueInfo struct {
+	Name        string   `json:"name"`
+	Value       *string  `json:"value"`
+	Recommended []string `json:"recommended_values"`
+	Errors      []string `json:"errors"`
+	Visible     bool     `json:"visible"`
+}
+
+func (w *Worker) validation(class string, reports []keyReport) configInfos {
+	out := configInfos{Name: class, Configs: []configInfo{}}
 	for _, rep := range reports {
-		errorCount += len(rep.errors)
-		entry := map[string]any{"definition": nil}
+		out.ErrorCount += len(rep.errors)
+		entry := configInfo{Value: configValueInfo{
+			Name: rep.name, Value: rep.value, Recommended: []string{}, Errors: append([]string{}, rep.errors...), Visible: true,
+		}}
 		if rep.key.name != "" {
-			entry["definition"] = w.definition(rep.name, rep.key)
-			if rep.key.group != "-" && !slices.Contains(groups, rep.key.group) {
-				groups = append(groups, rep.key.group)
+			entry.Definition = w.definition(rep.name, rep.key)
+			if rep.key.group != "-" && !slices.Contains(out.Groups, rep.key.group) {
+				out.Groups = append(out.Groups, rep.key.group)
 			}
 		}
-		value := rep.value
-		if rep.key.kind == "PASSWORD" && value != nil {
-			hidden := "[hidden]"
-			value = &hidden
+		if rep.key.kind == "PASSWORD" && rep.value != nil {
+			entry.Value.Value = new("[hidden]")
 		}
-		entry["value"] = map[string]any{
-			"name": rep.name, "value": value, "recommended_values": []string{},
-			"errors": append([]string{}, rep.errors...), "visible": true,
-		}
-		configs = append(configs, entry)
+		out.Configs = append(out.Configs, entry)
 	}
-	return map[string]any{"name": class, "error_count": errorCount, "groups": groups, "configs": configs}
+	return out
 }
 
 const rootLogger = "root"

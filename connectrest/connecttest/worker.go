@@ -364,10 +364,5 @@ func (v version) hasClusterLoggers() bool { return v.atLeast(3, 7, 0) }
 // too, and the response to a level change omits loggers that already had the level.
 func (v version) hasLog4j2() bool { return v.atLeast(4, 0, 0) }
 
-// definitionOrderKey is the JSON name of the order of a key in its group.
-func (v version) definitionOrderKey() string {
-	if v.atLeast(4, 3, 0) {
-		return "order_in_group"
-	}
-	return "order"
-}
+// hasOrderInGroup reports whether the definition of a config key has "order_in_group" in place of "order".
+func (v version) hasOrderInGroup() bool { return v.atLeast(4, 3, 0) }
