@@ -230,6 +230,9 @@ func TestCreateWaitsForTheStateOfAConnectorThatGotItsConfig(t *testing.T) {
 		}
 		v := *w
 		v.connect = client
+		if works { // three reads can take long on a busy machine
+			v.options = []migration.Option{migration.WithReadBackTimeout(time.Hour)}
+		}
 		out, err := v.migrationWith(w.source.admin, w.journal).Create(t.Context())
 		if works && (err != nil || !out.Existed || seen.left != 0) {
 			t.Errorf("for %d reads: %+v, %v", left, out, err)

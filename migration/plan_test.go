@@ -81,7 +81,7 @@ func TestAPlanExpiresAfterAnHourIfShortRetentionIsWaived(t *testing.T) {
 	if _, err := w.steps.Create(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	w.setRetention("10m")
+	w.setRetention((time.Since(began) + 10*time.Minute).String()) // the records are as old as the test binary
 	req := w.requestFrom("20", "32")
 	if _, err := w.steps.MakePlan(t.Context(), req); err == nil || !strings.Contains(err.Error(), "source/retention") {
 		t.Fatalf("records that go within the hour do not block: %v", err)

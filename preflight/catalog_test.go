@@ -233,7 +233,7 @@ func TestTheRemedyOfALaterStepSaysHowToWaive(t *testing.T) {
 			scope = "for <SCOPE>, the form that the finding names"
 		case "rollback/not-fenced", "rollback/overtaken", "rollback/proof-failed", "rollback/start-unrecorded", "rollback/unverified":
 			scope = "for <CONNECTOR>"
-		case "earlier/offsets-changed":
+		case "earlier/offsets-changed", "rollback/topic-deleted":
 			scope = "for <TOPIC>"
 		case "earlier/journal-missing", "rollback/operator", "connector/no-files", "connector/records-lost", "connector/topic-removed":
 			scope = "for <SCOPE>"
