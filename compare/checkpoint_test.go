@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/compare"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 func TestADamagedCheckpointDoesNotProveALoss(t *testing.T) {
@@ -28,7 +29,7 @@ func TestADamagedCheckpointDoesNotProveALoss(t *testing.T) {
 	o.Wait = 40 * time.Millisecond
 	for _, n := range numbers {
 		end := n[0] + slices.IndexFunc(saved[n[0]:], func(b byte) bool { return b < '0' })
-		for _, value := range []string{"-1", "null", "9223372036854775807"} {
+		for _, value := range harness.ByTier([]string{"9223372036854775807"}, []string{"-1", "null", "9223372036854775807"}) {
 			damaged := slices.Concat(saved[:n[0]], []byte(value), saved[end:])
 			check(t, os.WriteFile(o.Checkpoint, damaged, 0o600))
 			if _, err := compare.Run(t.Context(), o); err == nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/compare"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // letters returns a record for each letter. They all have the same timestamp.
@@ -108,7 +109,7 @@ func TestTheVerdictFollowsTheRule(t *testing.T) {
 func TestTheVerdictDoesNotDependOnDistances(t *testing.T) {
 	t.Parallel()
 	join := slices.Concat[[]kgo.Record]
-	for _, n := range []int{1, 63, 64, 65, 1023, 1024, 1025, 4095, 4096, 4097} {
+	for _, n := range harness.ByTier([]int{1, 65, 4097}, []int{1, 63, 64, 65, 1023, 1024, 1025, 4095, 4096, 4097}) {
 		t.Run(strconv.Itoa(n), func(t *testing.T) {
 			t.Parallel()
 			end := 2*n + 10
@@ -144,7 +145,7 @@ func TestTheVerdictDoesNotDependOnDistances(t *testing.T) {
 func TestTheVerdictDoesNotDependOnTheLengthOfARepetition(t *testing.T) {
 	t.Parallel()
 	join := slices.Concat[[]kgo.Record]
-	for _, n := range []int{2, 31, 32, 33, 63, 64, 65, 1025, 4097} {
+	for _, n := range harness.ByTier([]int{2, 33, 65}, []int{2, 31, 32, 33, 63, 64, 65, 1025, 4097}) {
 		t.Run(strconv.Itoa(n), func(t *testing.T) {
 			t.Parallel()
 			cycle, equal, few := slices.Repeat(orders(0, n), 6), letters(strings.Repeat("A", n+3)), readings(n+400, 1)

@@ -19,3 +19,11 @@ func Setup(n int) {
 		debug.SetGCPercent(400)
 	}
 }
+
+// ByTier returns the second value with the build tag slow, and otherwise the first. It keeps the repetitions of a test out of the default tier.
+func ByTier[T any](usual, slow T) T {
+	if isSlow {
+		return slow
+	}
+	return usual
+}

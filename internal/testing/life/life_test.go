@@ -12,11 +12,15 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 var (
 	firstSeed = flag.Uint64("life.seed", 1, "the seed of the first life")
-	count     = flag.Uint64("life.count", defaultCount, "the number of lives")
+	count     = flag.Uint64("life.count", harness.ByTier[uint64](2, 24), "the number of lives")
+
+	runsEveryVariant = harness.ByTier(false, true)
 )
 
 const (

@@ -1,5 +1,0 @@
-//go:build !slow
-
-package life
-
-const defaultCount, runsEveryVariant = 6, false
