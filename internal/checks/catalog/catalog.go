@@ -14,13 +14,6 @@
 // {set:flink.job}, and values by the placeholders of package remedy, such as <TOPIC>. A command is
 // between backticks.
 //
-// To add a check, add its constant to package checkid, its entry here, and its function to the table at
-// the top of a file preflight/check_AREA*.go. Then run
-//
-//	go test ./preflight -run 'TestEveryCheck|TestTheChecksPage' -update
-//
-// which says what is still missing, and writes docs/checks.md.
-//
 // # Adding a check
 //
 //  1. Add its id to package checkid, and its description to AREA.txt in this directory.
