@@ -147,7 +147,7 @@ func (m *Migration) drainBeforeStart(ctx context.Context, plan *offsetmap.Plan) 
 
 // tryRollbackDrain tries the drain while the connector still copies, so that neither a lagging nor an abandoned group
 // prolongs the pause. It returns the groups, or nil if there is nothing to try.
-func (m *Migration) tryRollbackDrain(ctx context.Context, plan *offsetmap.Plan) (none readers.Census, _ error) {
+func (m *Migration) tryRollbackDrain(ctx context.Context, plan *offsetmap.Plan) (none readers.Census, blockers []offsetmap.Finding) {
 	past := m.readJournal(ctx)
 	if isOwnPlan := m.checkPlan(plan) == nil; !isOwnPlan || !isCopying(past, plan) || len(m.topicsToDrain(plan, past)) == 0 {
 		return none, nil
@@ -160,10 +160,8 @@ func (m *Migration) tryRollbackDrain(ctx context.Context, plan *offsetmap.Plan) 
 	}
 	seen := (&observer{m: m, plan: plan, goal: engine.Rollback}).observeAfter(ctx, past)
 	d := m.newRollbackDrain(plan, past, seen)
-	if blockers, _ := d.try(ctx, "as a trial of the drain"); len(blockers) > 0 {
-		return none, cmp.Or(ctx.Err(), drainHalt(blockers))
-	}
-	return d.Census, nil
+	blockers, _ = d.try(ctx, "as a trial of the drain")
+	return d.Census, blockers
 }
 
 func (m *Migration) newRollbackDrain(plan *offsetmap.Plan, past *history.View, seen engine.Observed) *drain {

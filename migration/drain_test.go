@@ -137,3 +137,14 @@ func TestCutover_DoesNotDrainAnExactCopy(t *testing.T) {
 		t.Errorf("want no drain in the journal or among the findings %s", got)
 	}
 }
+
+func TestRollback_StopsBesideTheOldJobWithoutTryingTheDrain(t *testing.T) {
+	t.Parallel()
+	j := newHashingJob(t)
+	done := j.process().on("after journal drain begin #1", func() { j.source.produce(t, 0, 1) }).reach(migration.StageProven, j.draft())
+	j.must(j.flink.Restore(t.Context(), done.Savepoint))
+	_, err := j.process().Rollback(t.Context(), done.Plan, migration.RollbackOptions{})
+	if state := j.connectorState(); state != connectrest.StateStopped {
+		t.Errorf("the connector is %s, want STOPPED although its consumers lag; the rollback gave %v", state, err)
+	}
+}

@@ -116,9 +116,9 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 		if err := m.checkBeforeRollback(ctx, plan, account); err != nil {
 			return nil, err
 		}
-		groups, err := m.tryRollbackDrain(ctx, plan)
-		if err != nil {
-			return nil, notStopped(err)
+		groups, blockers := m.tryRollbackDrain(ctx, plan)
+		if len(blockers) > 0 {
+			return nil, notStopped(cmp.Or(ctx.Err(), drainHalt(blockers)))
 		}
 		r, err := m.reachRollbackGoal(ctx, engine.Rollback, plan, o.Acceptances)
 		var out *RolledBack

@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/advice"
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -69,6 +70,17 @@ func TestStatus_SaysWhetherTheJobCopiesAfterARollback(t *testing.T) {
 	wantText(t, s.expect(migration.StageHandedBack, migration.ExitNoProgress, "").Next.Why, "latest checkpoint")
 	s.must(s.Target.DeleteRecords("orders", 0, -1)) // retention removes the job's last copy
 	wantText(t, s.expect(migration.StageHandedBack, migration.ExitNoProgress, "").Next.Why, "latest checkpoint")
+
+	// The job works through a backlog of records with one timestamp.
+	job, err := kgo.NewClient(kgo.SeedBrokers(s.Target.ListenAddrs()...))
+	s.must(err)
+	defer job.Close()
+	loadedAt := time.Now().Add(-time.Hour)
+	s.Target.ControlKey(int16(kmsg.ListOffsets), func(kmsg.Request) (kmsg.Response, error, bool) {
+		s.Target.SleepControl(func() { job.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Timestamp: loadedAt}) })
+		return nil, nil, false
+	})
+	wantText(t, fmt.Sprint(s.expect(migration.StageHandedBack, 0, "").Why), "may run elsewhere")
 
 	s.DeleteTopic(s.Target, statetopic.Default)
 	_, err = s.open().Watch(t.Context(), workspace.WatchOptions{})

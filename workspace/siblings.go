@@ -99,7 +99,7 @@ func (r *rollback) undoSiblings(ctx context.Context) (err error) {
 		return sibling.result.Offsets, err
 	}
 	// A rollback that will be refused comes first, so that the other connectors keep copying.
-	for _, one := range each(collect.Without(r.group, func(m member) bool { return r.passesProofCheck(ctx, m) }), 1, undo) {
+	for _, one := range each(collect.Without(r.group, func(m member) bool { return r.mayStop(ctx, m) }), 1, undo) {
 		if one.Err != nil {
 			return fmt.Errorf(siblingFailed, one.Name, one.Err)
 		}
@@ -172,8 +172,8 @@ func (r *rollback) saveJobOffsets(ctx context.Context, s *session.Session, offse
 	return s.Save(statedir.Boundary, offsets)
 }
 
-// passesProofCheck compares the unverified records of a sibling, and reports whether nothing is missing, or its rollback waives that.
-func (r *rollback) passesProofCheck(ctx context.Context, m member) bool {
+// mayStop compares the unverified records of a sibling, tries its drain, and reports whether its rollback would stop its connector.
+func (r *rollback) mayStop(ctx context.Context, m member) bool {
 	sibling := rollback{RollbackOptions: r.RollbackOptions, s: m.Value.session()}
 	waives := func(check string) bool {
 		return slices.ContainsFunc(sibling.waiversOfStop(), func(a offsetmap.Acceptance) bool { return a.Check == check })
@@ -189,8 +189,11 @@ func (r *rollback) passesProofCheck(ctx context.Context, m member) bool {
 	if err != nil {
 		return false
 	}
-	choices, err := s.Steps.RollbackChoices(ctx, plan, migration.ChoicesOptions{Tail: migration.TailBounds{Records: 1}}) // only its findings matter
+	choices, err := s.Steps.RollbackChoices(ctx, plan, migration.ChoicesOptions{Tail: migration.TailBounds{Records: 1}, TryDrain: true}) // only its findings matter
 	return err == nil && !slices.ContainsFunc(choices.Findings, func(f offsetmap.Finding) bool {
+		if f.Check == checkid.BoundaryDrain { // the drain has applied its waivers
+			return true
+		}
 		refusesEarly := []string{checkid.RollbackUnverified, checkid.RollbackProofFailed, checkid.RollbackTopicDeleted, checkid.SourcePartitionMissing}
 		return slices.Contains(refusesEarly, f.Check) && !waives(f.Check)
 	})

@@ -102,6 +102,29 @@ func TestSiblings_ReplaceAJobWholeAndRollBackTogether(t *testing.T) {
 	}
 }
 
+func TestRollback_StopsNoSiblingIfOneCannotDrain(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	e.UseKeys()
+	second := e.Sink("orders", "archive")
+	second.SwapsPartitions = true
+	_, a, b := twoSiblings(e, second)
+	e.Edit(b, "\nflink:\n", "\ndrain: 2m\nflink:\n")
+	var isDown atomic.Bool
+	e.Consume("billing", "archive", func() bool { return !isDown.Load() })
+	cutOverSet(t, e)
+
+	isDown.Store(true)
+	e.Edit(b, "\ndrain: 2m", "\ndrain: 1s")
+	_, err := openAlone(t, a, workspace.Options{}).Rollback(t.Context(), workspace.RollbackOptions{})
+	wantText(t, fmt.Sprint(err), "the connector was not stopped", "group billing")
+	for _, name := range []string{"a", "b"} {
+		if state := connectorState(t, second, name); state != connectrest.StateRunning {
+			t.Errorf("connector %s is %s, want RUNNING", name, state)
+		}
+	}
+}
+
 func workersOf(t *testing.T, sink settest.Sink) *connectrest.Client {
 	t.Helper()
 	client, err := connectrest.New(sink.Worker.URL)

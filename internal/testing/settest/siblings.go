@@ -27,10 +27,12 @@ type Sink struct {
 	From, Topic string
 	Cluster     *kfake.Cluster
 	Worker      *connecttest.Worker
+	// SwapsPartitions makes a further sink write each record to the other partition.
+	SwapsPartitions bool
 }
 
 // Sink describes a copy on the target.
-func (e *Env) Sink(from, topic string) Sink { return Sink{from, topic, e.Target, e.Worker} }
+func (e *Env) Sink(from, topic string) Sink { return Sink{from, topic, e.Target, e.Worker, false} }
 
 // SinkElsewhere starts another cluster and its worker, and describes a copy there that has its source's name.
 func (e *Env) SinkElsewhere(topic string) Sink {
@@ -38,7 +40,7 @@ func (e *Env) SinkElsewhere(topic string) Sink {
 	worker, err := connecttest.NewWorker(e.t.Context(), cluster.ListenAddrs())
 	e.must(err)
 	e.t.Cleanup(worker.Close)
-	return Sink{topic, topic, cluster, worker}
+	return Sink{topic, topic, cluster, worker, false}
 }
 
 // AddJobWithSinks is like [Env.AddJob] for a job with further sinks, whose topics it creates. A sink of the job's
@@ -61,6 +63,9 @@ func (e *Env) AddJobWithSinks(topic string, more ...Sink) *flinktest.Cluster {
 			for i, sink := range more {
 				if sink.From == r.Topic {
 					copied := &kgo.Record{Topic: sink.Topic, Partition: r.Partition, Key: r.Key, Value: r.Value, Timestamp: r.Timestamp}
+					if sink.SwapsPartitions {
+						copied.Partition = 1 - r.Partition
+					}
 					if err := producers[i].ProduceSync(context.WithoutCancel(e.t.Context()), copied).FirstErr(); err != nil && e.t.Context().Err() == nil {
 						e.t.Errorf("the job cannot write to %s: %v", sink.Topic, err)
 					}
