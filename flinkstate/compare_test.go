@@ -196,7 +196,8 @@ func (s *source) write(client *kgo.Client, tp offsetmap.TopicPartition, n int) {
 // begin writes records in a transaction of its own, and returns how to end it.
 func (s *source) begin(tp offsetmap.TopicPartition, n int) func(kgo.TransactionEndTry) {
 	s.t.Helper()
-	client := s.connect(kgo.TransactionalID(fmt.Sprintf("%s-%d", tp, time.Now().UnixNano())))
+	// The timeout is Kafka's maximum, because the transaction must stay open while parallel subtests wait for their turn.
+	client := s.connect(kgo.TransactionalID(fmt.Sprintf("%s-%d", tp, time.Now().UnixNano())), kgo.TransactionTimeout(15*time.Minute))
 	if err := client.BeginTransaction(); err != nil {
 		s.t.Fatal(err)
 	}
@@ -259,7 +260,7 @@ func explainTellsMarkersFromRecords(t *testing.T, s *source, topic string) {
 		"an isolation level that was not told": {0, 3, 2, "", "behind 1", "isolation level"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			// Not parallel: the open transaction could time out while this test waits for its turn.
+			t.Parallel()
 			tp := at(x.partition)
 			compared := flinkstate.Compare([]offsetmap.Position{{TopicPartition: tp, Next: c(x.next)}}, map[offsetmap.TopicPartition]offsetmap.NextOffset{tp: c(x.committed)})
 			got, err := compared.Explain(t.Context(), s.client, x.isolation)
