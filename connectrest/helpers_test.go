@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -103,8 +104,22 @@ func (s *script) inBubble(t *testing.T) connectrest.Option {
 	}
 	server := &http.Server{Handler: s}
 	go server.Serve(listener)
-	t.Cleanup(func() { server.Close() })
-	return connectrest.WithTransport(&http.Transport{DialContext: network.DialContext})
+	t.Cleanup(func() {
+		server.Close()
+		time.Sleep(time.Second) // the last reads end
+	})
+	return connectrest.WithTransport(&http.Transport{DialContext: func(ctx context.Context, kind, address string) (net.Conn, error) {
+		conn, err := network.DialContext(ctx, kind, address)
+		return tickingConn{conn}, err
+	}})
+}
+
+// tickingConn lets virtual time pass during a read, because net/http recognizes its timeout only after the deadline, and not at it.
+type tickingConn struct{ net.Conn }
+
+func (c tickingConn) Read(p []byte) (int, error) {
+	defer time.Sleep(time.Nanosecond)
+	return c.Conn.Read(p)
 }
 
 func (s *script) on(request string, replies ...reply) *script {
