@@ -96,13 +96,17 @@ func (w *watcher) checkProvable(ctx context.Context) error {
 	}
 	var recreated []offsetmap.Finding
 	for _, r := range rows {
-		if t := source.Topics[r.Topic]; t.Missing() || t.Err == nil && t.ID != r.TopicID {
+		switch t := source.Topics[r.Topic]; {
+		case t.Missing():
+			recreated = append(recreated, blocking(checkid.SourceTopicRecreated, r.TopicPartition.String(),
+				"the topic was deleted: the copied records no longer exist on the source"))
+		case t.Err == nil && t.ID != r.TopicID:
 			recreated = append(recreated, blocking(checkid.SourceTopicRecreated, r.TopicPartition.String(),
 				"the topic's id is %s, but the plan has %s: the copied records no longer exist on the source", t.ID, r.TopicID))
 		}
 	}
 	if len(recreated) > 0 {
-		return &RefusedError{Act: "watch", Findings: recreated, kind: ErrNotProven}
+		return hint.Next(&RefusedError{Act: "watch", Findings: recreated, kind: ErrNotProven}, "{run:status}, because this plan can no longer be compared")
 	}
 	return nil
 }

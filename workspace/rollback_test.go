@@ -144,6 +144,9 @@ func TestRollback_LeavesOutADeletedTopicWithAWaiver(t *testing.T) {
 	if topics := back.Offsets.Topics(); !slices.Equal(topics, []string{"orders"}) {
 		t.Errorf("the rollback offsets have %q, want only orders", topics)
 	}
+	_, err = s.open().Watch(t.Context(), workspace.WatchOptions{})
+	wantText(t, fmt.Sprint(err), "the topic was deleted")
+	wantText(t, strings.Join(advice.Of(err).Command, " "), "status")
 	bundle, err := s.open().Evidence("")
 	s.must(err)
 	_, err = bundle.Audit()
