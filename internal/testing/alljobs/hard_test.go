@@ -119,7 +119,11 @@ func TestACompactedTopicWithAnEmptiedSegment(t *testing.T) {
 		digest = s.Digest(s.Run(0, "-f", directory, "cutover", "--dry-run"))
 	}
 	s.load.keepWriting(3*time.Second, j.From)
-	done := s.Run(0, "-f", directory, "cutover", "--by", "li", "--approve", digest)
+	s.Run(0, "-f", directory, "cutover", "--by", "li", "--approve", digest)
+	// The load is so light that the cutover may see no new record, which a proof needs.
+	copied := endOf(target)
+	await(t, "the copy of a new record", func() bool { return endOf(target) > copied })
+	done := s.Run(0, "-f", s.migrations(directory)[0], "cutover", "--by", "li")
 	if !strings.Contains(done.Stdout, "done and proven") {
 		t.Error("the cutover is not proven")
 	}
