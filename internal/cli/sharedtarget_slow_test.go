@@ -19,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/base/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
@@ -30,9 +31,9 @@ type salesHub struct {
 	t *testing.T
 }
 
-func newSalesHub(t *testing.T) salesHub {
+func newSalesHub(t *testing.T, worker ...connecttest.Option) salesHub {
 	t.Helper()
-	h := salesHub{settest.Start(t), t}
+	h := salesHub{settest.Start(t, worker...), t}
 	h.CreateTopic(h.Target, "sales")
 	return h
 }
@@ -403,8 +404,9 @@ func (o *triggeredOutput) Write(p []byte) (int, error) {
 
 func TestSharedTargets_WithTheJobsOfTwoRegions(t *testing.T) {
 	t.Parallel()
-	h := newSalesHub(t)
-	// The offsets of the northern job also fit the eastern cluster.
+	// The offsets of the northern job also fit the eastern cluster. They must stay below those that Connect has stored,
+	// because only then do single copies show that this job reads another cluster.
+	h := newSalesHub(t, connecttest.WithOffsetFlushInterval(time.Second))
 	east, north := h.addRegion("east", 400), h.addRegion("north", 20)
 	eastJob, northJob := h.addJob(east), h.addJob(north)
 	for _, region := range []*salesProducer{east, north} { // only records from a job's lifetime show another producer
