@@ -38,6 +38,9 @@ type Rewrite struct {
 	Next map[offsetmap.TopicPartition]offsetmap.NextOffset
 	// Kept lists the partitions to leave unchanged.
 	Kept []offsetmap.TopicPartition
+	// Deleted lists the topics of Kept that no longer exist. Their splits are removed, so that the job does not
+	// ask for them. They stay in a source that has no other topic, in a DynamicKafkaSource, and in a KafkaSource of Flink 1.12.
+	Deleted []string
 	// Added lists the partitions of Next that may be added to the state if no reader
 	// holds them, because the job never read them or had finished them. Otherwise the
 	// restored job would treat such a partition as new and read it from its earliest
@@ -72,6 +75,8 @@ const (
 	SplitAdded ChangeKind = "added"
 	// SplitKept means that the partition is listed in [Rewrite.Kept].
 	SplitKept ChangeKind = "kept"
+	// SplitRemoved means that the topic is listed in [Rewrite.Deleted].
+	SplitRemoved ChangeKind = "removed"
 )
 
 // A SplitChange describes the change to one split. If a FlinkKafkaConsumer holds a
@@ -84,7 +89,7 @@ type SplitChange struct {
 	// From is the old offset. It is unset if the split had a marker or did not exist.
 	From   offsetmap.NextOffset `json:"from"`
 	Marker offsetmap.Marker     `json:"marker,omitzero"`
-	// To is the new next offset (the rollback offset). It is unset for a kept split without an offset.
+	// To is the new next offset (the rollback offset). It is unset for a removed split, and for a kept one without an offset.
 	To offsetmap.NextOffset `json:"to"`
 	// Stop is the exclusive stopping offset of the split, if it has one.
 	Stop offsetmap.NextOffset `json:"stop,omitzero"`
@@ -392,10 +397,14 @@ func (p *PreparedRewrite) compareStates(is *Snapshot) error {
 			op.state(committerState).Elements = 0
 		}
 		for _, change := range p.sources[op.ID] {
-			if change.How == SplitAdded { // a source has only one of the two states
-				op.state(readerState).Elements++
-				op.state(legacyState).Elements++
+			more := 0
+			if change.How == SplitAdded {
+				more = 1
+			} else if change.How == SplitRemoved && change.Subtask != fromEnumerator {
+				more = -1
 			}
+			op.state(readerState).Elements += more // a source has only one of the two states
+			op.state(legacyState).Elements += more
 		}
 		now := is.Operators[i]
 		if now.ID != op.ID || !slices.EqualFunc(now.States, op.States, func(a, b State) bool { return a.Name == b.Name && a.Elements == b.Elements }) {
@@ -408,11 +417,14 @@ func (p *PreparedRewrite) compareStates(is *Snapshot) error {
 // applyChanges returns the expected positions of a source after the rewrite. old is sorted.
 func applyChanges(old []offsetmap.Position, changes []SplitChange) []offsetmap.Position {
 	ps := slices.Clone(old)
+	removed := map[offsetmap.TopicPartition]bool{}
 	for _, c := range changes {
 		held := offsetmap.Position{TopicPartition: c.TopicPartition, Cluster: c.Cluster, Next: c.To, Stop: c.Stop}
 		j, there := slices.BinarySearchFunc(old, held, comparePositions)
 		switch {
 		case c.How == SplitKept || c.How == SplitUnchanged:
+		case c.How == SplitRemoved:
+			removed[c.TopicPartition] = true
 		case c.How == SplitFromEnumerator:
 			ps[j].Start = c.To
 			ps[j].Unread = 0
@@ -423,5 +435,5 @@ func applyChanges(old []offsetmap.Position, changes []SplitChange) []offsetmap.P
 		}
 	}
 	slices.SortFunc(ps, comparePositions)
-	return ps
+	return slices.DeleteFunc(ps, func(p offsetmap.Position) bool { return removed[p.TopicPartition] })
 }

@@ -80,6 +80,7 @@ func (w *rewriting) divide(r Rewrite, sources Selection) []Rewrite {
 	shares := make([]Rewrite, len(sources))
 	holder, readers := map[offsetmap.TopicPartition]*Rewrite{}, map[string][]*Rewrite{}
 	for i := range sources {
+		shares[i].Deleted = r.Deleted
 		shares[i].Next = map[offsetmap.TopicPartition]offsetmap.NextOffset{}
 		for _, p := range sources[i].Partitions {
 			holder[p.TopicPartition] = &shares[i]
@@ -128,6 +129,9 @@ func (w *rewriting) decide() {
 		w.refuse(DiscoveryNotOver,
 			"the initial partition discovery had not finished, so the restored job would treat each partition missing from the state as new and read it from its first record")
 	}
+	if !w.canRemove() {
+		w.request.Deleted = nil
+	}
 	there := map[offsetmap.TopicPartition]bool{}
 	for _, p := range w.src.Partitions {
 		if there[p.TopicPartition] || w.cluster != "" && p.Cluster != w.cluster {
@@ -156,6 +160,15 @@ func (w *rewriting) decide() {
 	w.shared()
 }
 
+// canRemove reports whether the source can do without the splits of the deleted topics. The state of a source without splits would not be recognized.
+func (w *rewriting) canRemove() bool {
+	stays := func(p offsetmap.Position) bool {
+		return p.State.IsNone() && !slices.Contains(w.request.Deleted, p.Topic)
+	}
+	isWritable := w.src.Kind == FlinkKafkaConsumer || w.src.Kind == KafkaSource && w.enumVersion() > enumBySubtask
+	return isWritable && slices.ContainsFunc(w.src.Partitions, stays)
+}
+
 // named checks that the Rewrite is consistent.
 func (w *rewriting) named() (kept, addable map[offsetmap.TopicPartition]bool) {
 	set := func(tps []offsetmap.TopicPartition) map[offsetmap.TopicPartition]bool {
@@ -176,6 +189,9 @@ func (w *rewriting) named() (kept, addable map[offsetmap.TopicPartition]bool) {
 		}
 		if kept[tp] {
 			w.problem(RewriteContradicts, tp, "the partition is in both Rewrite.Next and Rewrite.Kept")
+		}
+		if slices.Contains(w.request.Deleted, tp.Topic) {
+			w.problem(RewriteContradicts, tp, "the partition is in Rewrite.Next, but its topic is in Rewrite.Deleted")
 		}
 	}
 	for tp := range addable {
@@ -201,6 +217,8 @@ func (w *rewriting) position(p offsetmap.Position, kept, addable bool) {
 	case !named && !kept:
 		w.problem(PartitionNotNamed, tp, "the source has this partition (%s): give its next offset, or list it in Rewrite.Kept", describe(p))
 		return
+	case slices.Contains(w.request.Deleted, tp.Topic):
+		change.How = SplitRemoved
 	case !named:
 		change.How = SplitKept
 		change.To = from
@@ -259,19 +277,18 @@ func (w *rewriting) shared() {
 	}
 }
 
-// markFound records that a subtask holds the partition's split. It returns the new offset, or
-// no offset if the split is kept.
-func (w *rewriting) markFound(tp offsetmap.TopicPartition, subtask int) offsetmap.NextOffset {
+// markFound records that a subtask holds the partition's split. It returns nil if that split stays as it is.
+func (w *rewriting) markFound(tp offsetmap.TopicPartition, subtask int) *SplitChange {
 	change, ok := w.splits[tp]
 	if !ok {
-		return offsetmap.NextOffset{} // there is a problem with it
+		return nil // there is a problem with it
 	}
 	change.Subtask = subtask
 	w.changes = append(w.changes, *change)
 	if change.How == SplitKept || change.How == SplitUnchanged {
-		return offsetmap.NextOffset{}
+		return nil
 	}
-	return change.To
+	return change
 }
 
 // notFound returns the partitions with a planned change that were not found in the state.
@@ -404,10 +421,10 @@ const (
 	enumCountAt  = 12
 )
 
-// enumEntries returns the byte at which each partition's entry ends in the state of a KafkaSource's
+// enumEntries returns the bytes of each partition's entry in the state of a KafkaSource's
 // enumerator, and the end of the last entry. The state has already been validated. An entry ends with
 // the starting and stopping offsets, if it has them, and then the assignment, if it has one.
-func (w *rewriting) enumEntries() (ends map[offsetmap.TopicPartition]int, end int, err error) {
+func (w *rewriting) enumEntries() (entries map[offsetmap.TopicPartition]edit, end int, err error) {
 	c := newCursor(w.op.file, w.op.coordinatorAt, w.op.coordinator)
 	c.operator = w.op.ID
 	c.within = enumWhat + ", "
@@ -422,23 +439,24 @@ func (w *rewriting) enumEntries() (ends map[offsetmap.TopicPartition]int, end in
 		before = 4
 		after = 8 + 8 + 4
 	}
-	ends = map[offsetmap.TopicPartition]int{}
+	entries = map[offsetmap.TopicPartition]edit{}
 	for range n {
+		from := c.off
 		c.take(before, "split length")
 		tp := offsetmap.TopicPartition{Topic: c.utf("topic"), Partition: c.i32("partition")}
 		c.take(after, "offsets and assignment")
-		ends[tp] = c.off
+		entries[tp] = edit{from: from, to: c.off}
 	}
-	return ends, c.off, c.err
+	return entries, c.off, c.err
 }
 
 // rewriteEnumerator sets the offsets that the enumerator stores, and records the
-// partitions added to readers. Partitions that readers already hold are not changed,
+// added and the removed partitions. Partitions that readers already hold are not changed,
 // because restored readers have their own splits.
 func (w *rewriting) rewriteEnumerator() error {
 	var fromHere []*SplitChange
 	for _, change := range w.splits {
-		if change.How == SplitFromEnumerator {
+		if change.How == SplitFromEnumerator || change.How == SplitRemoved {
 			fromHere = append(fromHere, change)
 		}
 	}
@@ -451,17 +469,22 @@ func (w *rewriting) rewriteEnumerator() error {
 	if w.src.Kind != KafkaSource {
 		return nil
 	}
-	ends, end, err := w.enumEntries()
+	entries, end, err := w.enumEntries()
 	if err != nil {
 		return err
 	}
 	state := slices.Clone(w.op.coordinator)
+	var edits []edit
 	for _, change := range fromHere {
-		to, _ := change.To.Value()
-		binary.BigEndian.PutUint64(state[ends[change.TopicPartition]-(8+8+4):], uint64(to))
+		entry, there := entries[change.TopicPartition]
+		if change.How == SplitFromEnumerator {
+			to, _ := change.To.Value()
+			binary.BigEndian.PutUint64(state[entry.to-(8+8+4):], uint64(to))
+		} else if there {
+			edits = append(edits, entry)
+		}
 	}
-	var more []byte
-	n := 0
+	n := -len(edits)
 	assigned := make([]byte, 4)
 	for _, tp := range w.added {
 		entry, assignment := partitionBytes(tp), assigned
@@ -471,19 +494,20 @@ func (w *rewriting) rewriteEnumerator() error {
 		case enumSplits:
 			entry = lengthAnd(splitBytes(tp, w.request.Next[tp]))
 		}
-		if at, there := ends[tp]; there {
-			copy(state[at-len(assignment):], assignment)
+		if old, there := entries[tp]; there {
+			copy(state[old.to-len(assignment):], assignment)
 		} else {
-			more = append(append(more, entry...), assignment...)
+			edits = append(edits, edit{end, end, append(entry, assignment...)})
 			n++
 		}
 	}
+	state = splice(state, edits)
 	grow := func(at, by int) {
 		binary.BigEndian.PutUint32(state[at:], binary.BigEndian.Uint32(state[at:])+uint32(by))
 	}
 	grow(enumCountAt, n)
-	grow(enumLengthAt, len(more))
-	w.replaceInline(w.op.coordinatorAt, w.op.coordinator, slices.Insert(state, end, more...))
+	grow(enumLengthAt, len(state)-len(w.op.coordinator))
+	w.replaceInline(w.op.coordinatorAt, w.op.coordinator, state)
 	return nil
 }
 

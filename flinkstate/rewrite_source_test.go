@@ -220,3 +220,35 @@ func TestACommitterWithoutElementsIsNotInTheWay(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestDeletedTopicsAreRemovedFromTheFixtures(t *testing.T) {
+	t.Parallel()
+	removed := 0
+	for _, f := range fixtures(t) {
+		dir, err := f.WithOnly(t.Context(), t.TempDir(), "fresh")
+		if err != nil {
+			t.Errorf("%s: %v", f.Name, err)
+		}
+		if dir == "" {
+			continue
+		}
+		is, err := flinkstate.ReadDir(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		same(t, f.Name, []offsetmap.Position{{TopicPartition: offsetmap.TopicPartition{Topic: "fresh"}, Next: next(t, 7)}}, is.Sources[0].Partitions)
+		removed++
+	}
+	if removed < 60 {
+		t.Errorf("only %d fixtures", removed)
+	}
+}
+
+func TestASourceKeepsItsOnlyTopic(t *testing.T) {
+	j := oneSource(t, assigned("orders", 0), reader(split("orders", 0, 5, noStop)))
+	p, err := flinkstate.PrepareRewrite(j.fsys(nil), "sp", flinkstate.Rewrite{Kept: []offsetmap.TopicPartition{orders(0)}, Deleted: []string{"orders"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	same(t, "the change", flinkstate.SplitKept, p.Changes()[0].How)
+}

@@ -24,6 +24,7 @@ type stateElement struct {
 	from, to int // the bytes of the stream that it replaces
 	body     []byte
 	changed  bool
+	removed  bool
 }
 
 // form says how the elements of a stream are encoded.
@@ -82,9 +83,11 @@ func (w *rewriting) restate(s *rewrittenState) []byte {
 	grown := []int64{0} // how much the stream has grown after each number of edits
 	for _, e := range s.elements {
 		before := grown[len(edits)]
-		own = append(own, int64(e.from)+before)
+		if !e.removed {
+			own = append(own, int64(e.from)+before)
+		}
 		if e.changed {
-			with := s.encode(e.body)
+			with := s.encode(e)
 			edits = append(edits, edit{e.from, e.to, with})
 			grown = append(grown, before+int64(len(with)-(e.to-e.from)))
 		}
@@ -106,7 +109,11 @@ func (w *rewriting) restate(s *rewrittenState) []byte {
 }
 
 // encode returns an element as it is stored in a stream.
-func (s *rewrittenState) encode(body []byte) []byte {
+func (s *rewrittenState) encode(e stateElement) []byte {
+	if e.removed {
+		return nil
+	}
+	body := e.body
 	if s.handle.framed() {
 		body = lengthAnd(body)
 	}
@@ -155,7 +162,7 @@ func (w *rewriting) rewriteSource() error {
 	return nil
 }
 
-// rewriteElement changes the offset in one element, if a change is planned.
+// rewriteElement changes the offset in one element, or removes it, if that is planned.
 func (w *rewriting) rewriteElement(s *rewrittenState, e *stateElement) error {
 	tp, cluster, at, ok := w.splitOf(e.body)
 	if !ok {
@@ -164,10 +171,12 @@ func (w *rewriting) rewriteElement(s *rewrittenState, e *stateElement) error {
 	if cluster != w.cluster {
 		return nil
 	}
-	to, known := w.markFound(tp, s.handle.subtask).Value()
-	if !known {
+	change := w.markFound(tp, s.handle.subtask)
+	if change == nil {
 		return nil
 	}
+	e.removed = change.How == SplitRemoved
+	to, _ := change.To.Value()
 	if w.src.Kind == FlinkKafkaConsumer {
 		to-- // it stores the last offset that was read
 	}

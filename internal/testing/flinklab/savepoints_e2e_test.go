@@ -168,7 +168,24 @@ func rewritten(t *testing.T, g *Generator, f golden.Fixture) (n int) {
 			}
 		}
 	}
+	checkRemoval(t, g, f)
 	return n
+}
+
+// checkRemoval has Flink's classes read a fixture from which its topics were removed.
+func checkRemoval(t *testing.T, g *Generator, f golden.Fixture) {
+	dir, err := f.WithOnly(t.Context(), t.TempDir(), "fresh")
+	if err != nil {
+		t.Errorf("%s: %v", f.Name, err)
+	}
+	if dir == "" {
+		return
+	}
+	is := g.Read(t, filepath.Dir(dir), filepath.Base(dir))
+	is.Kind = f.Kind
+	if differences := is.Check(); len(differences) > 0 || len(is.Positions) != 1 || is.Positions[0].Topic != "fresh" {
+		t.Errorf("%s without its topics: Flink reads %+v, with the differences %v", f.Name, is.Positions, differences)
+	}
 }
 
 // The state of a release that cannot be asked about it is read by one that can read the same format.
