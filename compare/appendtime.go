@@ -4,12 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // A target with LogAppendTime keeps no timestamp of the source, so the copies of deleted records can equal the compared
@@ -20,12 +25,43 @@ const clockSkew = 5 * 60 * 1000
 
 // doubtEarlyCopies withdraws a verdict that rests on target records which are older than their originals.
 func (r *round) doubtEarlyCopies(ctx context.Context, p *Partition) {
-	hasAppendTimes := p.Ignored&^r.Ignore&IgnoreTimestamp != 0
 	hasVerdict := p.Outcome == Proven || p.Outcome == Failed
-	if !hasAppendTimes || !hasVerdict || p.From == 0 {
+	if r.hasAppendTimes(p) && hasVerdict && p.From > 0 {
+		isEarly, err := r.hasOnlyEarlyCopies(ctx, p)
+		p.withdrawIf(isEarly, err)
+	}
+}
+
+// doubtEarlyCopiesOfTopic is doubtEarlyCopies for the partitions of a topic that was compared as a whole.
+func (r *round) doubtEarlyCopiesOfTopic(ctx context.Context, topic []*Partition) {
+	hasExpired := func(p *Partition) bool { return r.source.logs[p.source()].start > 0 }
+	if topic[0].Method != AnyPartition || !r.hasAppendTimes(topic[0]) || !slices.ContainsFunc(topic, hasExpired) {
 		return
 	}
-	isEarly, err := r.hasOnlyEarlyCopies(ctx, p)
+	last := map[*Partition]digest{}
+	for _, p := range collect.Without(topic, func(p *Partition) bool { return p.Outcome != Proven }) {
+		source := r.reader(r.source, p.source(), p)
+		source.start = max(source.start, p.From)
+		source.end = p.To
+		if record, exists := source.last(ctx); exists {
+			last[p] = record
+		} else if first, err := source.first(ctx, source.start, 1); len(first) > 0 {
+			last[p] = first[0]
+		} else {
+			p.withdrawIf(false, unlessExpired(err))
+		}
+	}
+	uncopied, err := r.withoutLaterCopy(ctx, topic[0], slices.Collect(maps.Values(last))...)
+	for p, record := range last {
+		_, isEarly := uncopied[record.sum]
+		p.withdrawIf(isEarly, err)
+	}
+}
+
+func (r *round) hasAppendTimes(p *Partition) bool { return p.Ignored&^r.Ignore&IgnoreTimestamp != 0 }
+
+// withdrawIf withdraws the verdict if the copies are too early, or if an error leaves that open.
+func (p *Partition) withdrawIf(isEarly bool, err error) {
 	if err != nil && p.Outcome == Proven {
 		p.Outcome = NotProven
 		p.skipped = fmt.Errorf("the copies' append times could not be read: %w", err)
@@ -70,15 +106,48 @@ func (r *round) hasOnlyEarlyCopies(ctx context.Context, p *Partition) (bool, err
 	if !exists {
 		last = original
 	}
-	earliest := max(last.timestamp, original.timestamp) - clockSkew
-	if earliest > time.Now().UnixMilli() { // the source's timestamps are not times of writing
-		return false, nil
+	last.timestamp = max(last.timestamp, original.timestamp)
+	uncopied, err := r.withoutLaterCopy(ctx, p, last)
+	return len(uncopied) > 0, err
+}
+
+// withoutLaterCopy returns the originals of which the targets of a partition have received no copy in time, each with the earliest time for one.
+func (r *round) withoutLaterCopy(ctx context.Context, p *Partition, originals ...digest) (map[proof.Sum]int64, error) {
+	sought := map[proof.Sum]int64{}
+	for _, original := range originals {
+		if earliest := original.timestamp - clockSkew; earliest <= time.Now().UnixMilli() { // otherwise it is not a time of writing
+			sought[original.sum] = max(sought[original.sum], earliest)
+		}
 	}
-	target.start, err = kafkaread.FirstSince(ctx, r.target.client, target.TopicPartition, earliest, target.end)
+	ranges, err := kafkaread.Bounds(ctx, r.target.client, r.targetsOf(p)...) // copies may have arrived since the round began
 	if err != nil {
-		return false, err
+		return nil, err
 	}
-	return len(target.find(ctx, last)) == 0, nil
+	for tp, log := range ranges {
+		if len(sought) == 0 {
+			break
+		}
+		target := r.reader(r.target, tp, p)
+		target.start = offsetOf(log.Start)
+		target.end = offsetOf(log.End)
+		if r.target.engine.Isolation == offsetmap.ReadCommitted {
+			target.end = offsetOf(log.Stable)
+		}
+		from, err := kafkaread.FirstSince(ctx, r.target.client, tp, slices.Min(slices.Collect(maps.Values(sought))), target.end)
+		if err != nil {
+			return nil, err
+		}
+		err = target.scan(ctx, from, func(record digest) bool {
+			if record.timestamp >= sought[record.sum] {
+				delete(sought, record.sum)
+			}
+			return len(sought) > 0
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return sought, nil
 }
 
 // unlessExpired drops the error for a record that retention has deleted since it was compared, which is normal for a first record.

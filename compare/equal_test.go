@@ -224,11 +224,11 @@ func TestALaggingCopyOfACycleDoesNotFail(t *testing.T) {
 func TestTheCopyOfAnExpiredSnapshotSaysNothingOfTheNextOne(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
-		earlier   []kgo.Record
-		byContent compare.Outcome
+		earlier                   []kgo.Record
+		byContent, inAnyPartition compare.Outcome
 	}{
-		"the same rows": {orders(0, 100), compare.Proven},
-		"a new row":     {without(80, 81)(orders(0, 100)), compare.Failed},
+		"the same rows": {orders(0, 100), compare.Proven, compare.NotProven},
+		"a new row":     {without(80, 81)(orders(0, 100)), compare.Failed, compare.Failed},
 	} {
 		inBubble(t, name, func(t *testing.T) {
 			published := func(age time.Duration) copier {
@@ -246,7 +246,12 @@ func TestTheCopyOfAnExpiredSnapshotSaysNothingOfTheNextOne(t *testing.T) {
 			untimed.Ignore = compare.IgnoreTimestamp
 			run(t, untimed, tt.byContent)
 
+			unordered := options(source, target)
+			unordered.Ignore = compare.IgnorePartition
+			run(t, unordered, tt.inAnyPartition)
+
 			target.write(today)
+			run(t, unordered, compare.Proven)
 			run(t, o, compare.Proven)
 		})
 	}

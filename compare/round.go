@@ -314,6 +314,7 @@ func (r *round) compareRetained(ctx context.Context, due []*Partition, compare f
 
 func (r *round) compareWithoutOrder(ctx context.Context, due []*Partition) error {
 	var groups []proof.Group
+	var units [][]*Partition
 	for i, p := range due {
 		if i == 0 || r.unit(p) != r.unit(due[i-1]) {
 			group := proof.Group{Latest: p.Method == LatestValue}
@@ -321,7 +322,9 @@ func (r *round) compareWithoutOrder(ctx context.Context, due []*Partition) error
 				group.Target = append(group.Target, proof.Span{TopicPartition: tp, From: nextOffset(unorderedStart(r.target.logs[tp]))})
 			}
 			groups = append(groups, group)
+			units = append(units, nil)
 		}
+		units[len(units)-1] = append(units[len(units)-1], p)
 		last := &groups[len(groups)-1]
 		last.Source = append(last.Source, proof.Span{TopicPartition: p.source(), From: nextOffset(p.From), To: nextOffset(p.To)})
 	}
@@ -329,6 +332,7 @@ func (r *round) compareWithoutOrder(ctx context.Context, due []*Partition) error
 	o.Expired = r.expiredCopies(ctx, due)
 	found, err := proof.RunUnordered(ctx, o, groups)
 	r.take(found)
+	parallel.Each(len(units), logsAtOnce, func(i int) { r.doubtEarlyCopiesOfTopic(ctx, units[i]) })
 	return err
 }
 
