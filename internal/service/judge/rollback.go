@@ -1,7 +1,9 @@
 package judge
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -90,7 +92,7 @@ func readUnlistedJob(ctx context.Context, s *service.Snapshot, f *Facts, topics 
 	}
 	if len(copied) > 0 {
 		if f.JobEndedAt, err = endOfCopies(ctx, s, topics, copied); err != nil {
-			return err
+			f.Found.add(Unreadable, "it is unknown whether the old job still copies: %v", err)
 		}
 	}
 	isShared := slices.ContainsFunc(topics, s.WaivesWriters)
@@ -161,9 +163,9 @@ func lastCopies(ctx context.Context, s *service.Snapshot, topics []*service.Topi
 
 // endOfCopies returns the timestamp of a record that has waited for too long. It is zero if there is none, or if copies still arrive.
 func endOfCopies(ctx context.Context, s *service.Snapshot, topics []*service.Topic, copied copyTimes) (time.Time, error) {
-	waiting := overdueSince(ctx, s, topics, copied)
+	waiting, err := overdueSince(ctx, s, topics, copied)
 	if waiting.IsZero() {
-		return time.Time{}, nil
+		return time.Time{}, err
 	}
 	written := sumOfEnds(ctx, s, topics)
 	if err := s.Sleep(ctx, min(s.Observation, longestJobSilence)); err != nil {
@@ -192,33 +194,42 @@ func sumOfEnds(ctx context.Context, s *service.Snapshot, topics []*service.Topic
 }
 
 // overdueSince returns the timestamp of an old source record that is newer than the job's last copy of any topic, or the zero time.
-func overdueSince(ctx context.Context, s *service.Snapshot, topics []*service.Topic, copied copyTimes) time.Time {
-	last := &kgo.Record{Timestamp: time.UnixMilli(slices.Max(slices.Collect(maps.Values(copied))))}
+func overdueSince(ctx context.Context, s *service.Snapshot, topics []*service.Topic, copied copyTimes) (_ time.Time, unread error) {
+	last := time.UnixMilli(slices.Max(slices.Collect(maps.Values(copied))))
 	due := s.Now().Add(-longestJobDelay)
-	if last.Timestamp.After(due) || last.Timestamp.UnixMilli() == 0 {
-		return time.Time{}
+	if last.After(due) || last.UnixMilli() == 0 {
+		return time.Time{}, nil
 	}
 	source := peek.Open(ctx, s.Source.Client, kgo.ReadCommitted(), service.SourceNames(topics)...)
 	for _, t := range topics {
+		unread = cmp.Or(unread, source[t.Name].Err)
 		for _, log := range source[t.Name].Logs {
-			from, err := log.Since(ctx, last)
-			if err != nil { // it stays unknown whether the job runs
-				continue
+			next, err := nextAfter(ctx, log, t.Ends[log.Partition].Source, last)
+			if !next.IsZero() && next.Before(due) {
+				return next, nil
 			}
-			var next time.Time
-			log.Compacted = true // it may be
-			err = log.Read(ctx, max(from, t.Ends[log.Partition].Source), log.End, func(r *kgo.Record) bool {
-				if r.Timestamp.After(last.Timestamp) && r.Value != nil { // the job may drop tombstones
-					next = r.Timestamp
-				}
-				return next.IsZero()
-			})
-			if err == nil && !next.IsZero() && next.Before(due) {
-				return next
+			if !errors.Is(err, peek.ErrBound) {
+				unread = cmp.Or(unread, err)
 			}
 		}
 	}
-	return time.Time{}
+	return time.Time{}, unread
+}
+
+// nextAfter returns the timestamp of the first record from an offset on that is newer than last, or the zero time.
+func nextAfter(ctx context.Context, log peek.Log, from int64, last time.Time) (next time.Time, _ error) {
+	since, err := log.Since(ctx, &kgo.Record{Timestamp: last})
+	if err != nil {
+		return next, err
+	}
+	log.Compacted = true // it may be
+	err = log.Read(ctx, max(from, since), log.End, func(r *kgo.Record) bool {
+		if r.Timestamp.After(last) && r.Value != nil { // the job may drop tombstones
+			next = r.Timestamp
+		}
+		return next.IsZero()
+	})
+	return next, err
 }
 
 // howToStartJob is the advice while nothing copies the topics that were returned to the old job.

@@ -104,8 +104,8 @@ type Queue struct {
 	counted, coarse bool
 	// shared says that other producers may write to the target.
 	shared bool
-	// isTooLong says that the search for copies in a shared target has not reached the end of the queue.
-	isTooLong bool
+	// mayHideCopies says that the queue or its shared target is too long to be searched for copies.
+	mayHideCopies bool
 	// transactional says that the target also grows by markers and aborted records.
 	transactional bool
 	// copiedUntil is the target's largest timestamp, if Next comes from that.

@@ -155,6 +155,19 @@ func TestMeasure(t *testing.T) {
 	}
 }
 
+func TestMeasure_AwaitsACommitIfForeignRecordsHideTheCopiesOfOldEvents(t *testing.T) {
+	for copied, want := range map[int][]Wait{5: nil, 1: {Growing}} {
+		w := startWorld(t, 24*time.Hour, time.Hour)
+		w.rates = rates{written: 5, copied: copied}
+		w.must(w.sleep(t.Context(), time.Minute))
+		w.rates.foreign = NewestRecords
+		w.must(w.sleep(t.Context(), time.Second))
+		if got := w.measure(offsetmap.SharedTarget(orders.Topic)); !slices.Equal(got, want) {
+			t.Errorf("with %d copies a second, got the waits %v, want %v", copied, got, want)
+		}
+	}
+}
+
 func TestMeasure_ReportsAShortLagNearRetention(t *testing.T) {
 	w := startWorld(t, time.Minute, 0)
 	w.rates = rates{written: 20, copied: 5}

@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread/peek"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 )
 
 // This file measures the progress on a target that other producers write too. The offsets and the timestamps
@@ -36,42 +37,46 @@ func locate(ctx context.Context, s *service.Snapshot, q *Queue, target peek.Log)
 	mayAlterRecords := s.Unverified && s.Live["transforms"] != ""
 	switch {
 	case err != nil:
-		q.isTooLong = errors.Is(err, peek.ErrBound)
+		q.mayHideCopies = errors.Is(err, peek.ErrBound)
 	case found:
 		q.Next = max(q.Next, next)
 		q.coarse = false
 		q.err = readOldest(ctx, s, q)
 	case isDue && !mayAlterRecords: // the newest records are all another producer's
 		q.coarse = false
+		q.mayHideCopies = target.End-target.Start > NewestRecords
 	}
 }
 
-// withoutCommit waits for Connect's next commit if only that can show whether the late queues are stalled.
-// It returns those queues as unchanged, unless one of their offsets moves.
-func withoutCommit(ctx context.Context, s *service.Snapshot, late []*Queue) (unchanged []change) {
+// acrossCommit samples the late queues again after Connect's next commit, if only that can show their progress.
+// It returns no change if the commit shows that one of them had no backlog.
+func acrossCommit(ctx context.Context, s *service.Snapshot, late []*Queue) (changes []change) {
 	const pause = 2 * time.Second
-	late = collect.Without(late, func(q *Queue) bool { return !q.isTooLong || waited(s, q) < stuckAfter })
+	late = collect.Without(late, func(q *Queue) bool { return !q.mayHideCopies || waited(s, q) < stuckAfter })
 	if len(late) == 0 {
 		return nil
 	}
 	s.LogWait(ctx, "Connect to commit its offsets", commitInterval)
+	var stored service.Offsets
+	next := func(q *Queue) int64 { return service.ValueOf(stored[q.TopicPartition].Next()) }
 	for range commitInterval / pause {
 		if s.Sleep(ctx, pause) != nil {
 			return nil
 		}
-		stored, err := s.ReadOffsets(ctx)
-		if err != nil {
-			late[0].err = err
+		if stored, late[0].err = s.ReadOffsets(ctx); late[0].err != nil {
 			return nil
 		}
-		if slices.ContainsFunc(late, func(q *Queue) bool { return service.ValueOf(stored[q.TopicPartition].Next()) > q.Next }) {
+		if slices.ContainsFunc(late, func(q *Queue) bool { return next(q) >= q.End }) {
 			return nil
 		}
 	}
+	logs := Read(ctx, s.Connector, topicsOf(late))
 	for _, q := range late {
-		unchanged = append(unchanged, change{q, q.Backlog, q.Backlog, waited(s, q)})
+		end, _ := logs.Ends(q.topic, q.Partition)
+		written := max(0, end-q.End) * 4 / 5 // a commit covers 60 of the 75 seconds since the first sample
+		changes = append(changes, change{q, q.Backlog, statetopic.Backlog{Next: next(q), End: q.End + written}, waited(s, q)})
 	}
-	return unchanged
+	return changes
 }
 
 // A Search finds out how far a source partition is copied to a shared target partition.

@@ -163,7 +163,7 @@ func sampleTwice(ctx context.Context, s *service.Snapshot, late []*Queue) (chang
 		})
 	}
 	if len(changes) == 0 {
-		return withoutCommit(ctx, s, late)
+		return acrossCommit(ctx, s, late)
 	}
 	return changes
 }
@@ -174,7 +174,7 @@ func mayHaveMoved(before, now *Queue) bool {
 		return false
 	}
 	if before.shared {
-		return now.coarse
+		return now.coarse || now.mayHideCopies
 	}
 	return before.coarse
 }
