@@ -62,7 +62,7 @@ func grantAndRollBack(m *migration) {
 	kept, renamed := m.routes[0], m.routes[1]
 	m.prepareWithACLs([]string{"--topics", kept.from, "--rename", renamed.from + "=" + renamed.to}, nil)
 	m.migrateWithACLs()
-	m.run(0, "-f", "migration.yaml", "rollback", "--rewrite-savepoint", "back", "--flink-stopped", "stopped-with-savepoint", "--reason", "the cutover stopped it", "--by", "li")
+	m.Run(0, "-f", "migration.yaml", "rollback", "--rewrite-savepoint", "back", "--flink-stopped", "stopped-with-savepoint", "--reason", "the cutover stopped it", "--by", "li")
 	m.job.Restore = filepath.Join(m.Dir, "back")
 	m.session.Submit(m.T, m.job)
 	m.count()
@@ -75,12 +75,12 @@ func grantAndAddATopic(m *migration) {
 	m.prepareWithACLs(pattern, pattern)
 	m.narrowACL(m.Source, kadm.OpDescribeConfigs)
 	m.narrowACL(m.Target, kadm.OpCreate)
-	m.expect(m.run(3, cutover("--dry-run")...).All(), "source/rights", "DescribeConfigs on topic:"+m.prefix, "target/rights", "Create on topic:"+m.prefix)
-	m.grant(m.run(3, "-f", "migration.yaml", "acls", "--missing").Stdout)
+	m.expect(m.Run(3, cutover("--dry-run")...).All(), "source/rights", "DescribeConfigs on topic:"+m.prefix, "target/rights", "Create on topic:"+m.prefix)
+	m.grant(m.Run(3, "-f", "migration.yaml", "acls", "--missing").Stdout)
 	m.migrateWithACLs()
 	later := m.prefix + ".later"
 	m.addSource(route{later, later})
-	m.expect(m.run(0, "-f", "migration.yaml", "watch", "-o", "wide").Stdout, later+"-5")
+	m.expect(m.Run(0, "-f", "migration.yaml", "watch", "-o", "wide").Stdout, later+"-5")
 	m.count()
 }
 
@@ -111,14 +111,14 @@ func (m *migration) prepareWithACLs(topicFlags, initFlags []string) {
 		logins = append(logins, "--"+side+"-properties", side+".properties")
 	}
 	job := slices.Concat(logins, []string{"--flink", m.flink, "--job", m.job.Name})
-	page := m.run(0, append([]string{"assess"}, job...)...).Stdout
+	page := m.Run(0, append([]string{"assess"}, job...)...).Stdout
 	if m.expect(page, "the source's ACLs do not let this user describe topic", "the acls command"); strings.Contains(page, "does not have") {
 		m.T.Error("assess says that a topic is missing, although it is only hidden")
 	}
 
 	workers := []string{"--connect-group", workerGroup, "--connect-topics", fmt.Sprintf("%s-configs,%[1]s-offsets,%[1]s-status", workerGroup)}
 	acls := slices.Concat([]string{"acls", "--connect-principal", "User:mm2", "--group", m.job.Name}, workers, logins, topicFlags)
-	script, missing := m.run(0, acls...).Stdout, m.run(3, append(acls, "--missing")...).Stdout
+	script, missing := m.Run(0, acls...).Stdout, m.Run(3, append(acls, "--missing")...).Stdout
 	if !slices.Equal(slices.Sorted(strings.Lines(script)), slices.Sorted(strings.Lines(missing))) {
 		m.T.Error("the brokers have no ACL, but --missing does not print all of them")
 	}
@@ -126,22 +126,22 @@ func (m *migration) prepareWithACLs(topicFlags, initFlags []string) {
 
 	login := m.startSecuredWorker()
 	connector := []string{"--connect", m.Worker.RESTURL, "--connect-principal", "User:mm2", "--source-security", login, "--target-security", login}
-	m.run(0, slices.Concat([]string{"init", "--group", m.job.Name}, connector, job, initFlags)...)
+	m.Run(0, slices.Concat([]string{"init", "--group", m.job.Name}, connector, job, initFlags)...)
 	m.attest()
 	m.Edit(migrationFile, "flushTimeout: 30s", "flushTimeout: 2s")
 }
 
 // migrateWithACLs runs every step up to the proof. No ACL may be missing.
 func (m *migration) migrateWithACLs() {
-	m.expect(m.run(0, "-f", "migration.yaml", "acls", "--missing").Stdout, "no missing ACLs")
-	m.run(0, "-f", "migration.yaml", "rehearse")
-	draft := m.run(0, cutover("--dry-run")...)
+	m.expect(m.Run(0, "-f", "migration.yaml", "acls", "--missing").Stdout, "no missing ACLs")
+	m.Run(0, "-f", "migration.yaml", "rehearse")
+	draft := m.Run(0, cutover("--dry-run")...)
 	if text := draft.All(); strings.Contains(text, "AUTHORIZATION_FAILED") || strings.Contains(text, "/rights") {
 		m.T.Error("the dry run has a finding about ACLs")
 	}
 	m.approve(m.Digest(draft))
 	m.awaitCopying()
-	m.run(0, "-f", "migration.yaml", "watch")
+	m.Run(0, "-f", "migration.yaml", "watch")
 }
 
 // startSecuredWorker starts a worker that logs in as mm2, and returns the connector's login for init.

@@ -29,8 +29,9 @@ import (
 
 var everyVersion = flag.Bool("onecommand.all", false, "run each case on all of its Flink versions")
 
-// sideBySide is how many cases run at once. They spend most of their time waiting.
-const sideBySide = 4
+// sideBySide is how many cases run at once. They spend most of their time waiting. Each has a worker to itself,
+// because a cutover refuses workers that other cutovers keep rebalancing.
+const sideBySide = 3
 
 const flink113, flink115, flink1, flink2 = flinklab.Flink113, flinklab.Flink115, flinklab.Flink1Tables, flinklab.Flink2
 
@@ -98,16 +99,18 @@ func (c jobCase) selectedVersions() []string {
 }
 
 func TestInitAndCutover(t *testing.T) {
-	s := lab.StartSite(t, lab.Options{})
 	session := sharedSessions(t)
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	turns := make(chan struct{}, sideBySide)
+	free := make(chan lab.Site, sideBySide)
+	for range sideBySide {
+		free <- lab.StartSite(t, lab.Options{})
+	}
 	for _, c := range slices.Concat(jobCases(), unattendedCases(), aclCases()) {
 		for _, version := range c.selectedVersions() {
-			turns <- struct{}{}
+			s := <-free
 			wg.Go(func() { // t.Parallel would allow only one case for each core
-				defer func() { <-turns }()
+				defer func() { free <- s }()
 				t.Run(c.name+"/"+version, func(t *testing.T) {
 					on := s
 					if c.secured {
@@ -226,7 +229,7 @@ func approveAndRollBack(m *migration) {
 	m.approve(m.draft())
 	m.awaitCopying()
 	m.Edit(migrationFile, "flushTimeout: 30s", "flushTimeout: 5s") // the worker's; the rollback waits this long
-	m.run(0, "-f", "migration.yaml", "rollback", "--rewrite-savepoint", "back", "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted", "--by", "li")
+	m.Run(0, "-f", "migration.yaml", "rollback", "--rewrite-savepoint", "back", "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted", "--by", "li")
 	m.job.Restore = filepath.Join(m.Dir, "back")
 	m.session.Submit(m.T, m.job)
 	m.count()
@@ -238,7 +241,7 @@ func addALaterTopic(m *migration) {
 	m.approve(m.dryRun())
 	later := m.prefix + ".later"
 	m.addSource(route{later, later})
-	m.expect(m.run(0, "-f", "migration.yaml", "watch", "-o", "wide").Stdout, later+"-5")
+	m.expect(m.Run(0, "-f", "migration.yaml", "watch", "-o", "wide").Stdout, later+"-5")
 	m.count()
 }
 
@@ -258,7 +261,7 @@ func approveWithoutWaiver(m *migration) {
 
 func approveAtTheHalt(m *migration) {
 	m.initialize(m.flink, m.job.Name)
-	halt := m.run(3, cutover()...)
+	halt := m.Run(3, cutover()...)
 	m.expect(halt.Stderr, "the plan needs a person's approval", "flink run --fromSavepoint")
 	m.finish(m.Digest(halt))
 }
@@ -278,7 +281,7 @@ func killAfterTheStop(m *migration) {
 	draft := m.draft()
 	func() {
 		defer close(dead)
-		m.runUntil(ctx, lab.Killed, cutover("--approve", draft)...)
+		m.RunUntil(ctx, lab.Killed, cutover("--approve", draft)...)
 	}()
 	m.finish(draft)
 	if n := stops.Load(); n != 1 {
@@ -297,15 +300,15 @@ func failTheSavepoint(m *migration) {
 		send()
 	})
 	draft := m.draft()
-	m.expect(m.run(1, cutover("--approve", draft)...).Stderr, "the Flink job was not stopped", "still copies records")
+	m.expect(m.Run(1, cutover("--approve", draft)...).Stderr, "the Flink job was not stopped", "still copies records")
 	m.awaitCopying()
 	m.finish(draft)
 }
 
 func refuseJob(m *migration) {
 	flags := m.jobFlags(m.flink, m.job.Name)
-	m.expect(m.run(3, append([]string{"assess"}, flags...)...).Stdout, "cannot be replaced")
-	m.run(3, m.initCommand(m.flink, m.job.Name)...)
+	m.expect(m.Run(3, append([]string{"assess"}, flags...)...).Stdout, "cannot be replaced")
+	m.Run(3, m.initCommand(m.flink, m.job.Name)...)
 	if files, err := os.ReadDir(m.Dir); err != nil || len(files) > 0 {
 		m.T.Errorf("init wrote %v (%v), want no file", files, err)
 	}
@@ -320,7 +323,7 @@ func (m *migration) draft() string {
 
 func (m *migration) dryRun() (digest string) {
 	m.T.Helper()
-	return m.Digest(m.run(0, cutover("--dry-run")...))
+	return m.Digest(m.Run(0, cutover("--dry-run")...))
 }
 
 // finish approves the digest, and checks the result.
@@ -337,8 +340,8 @@ func (m *migration) approve(digest string) {
 
 func (m *migration) approveAndExpect(digest string, phrases ...string) {
 	m.T.Helper()
-	m.expect(m.run(0, cutover("--approve", digest)...).Stdout, phrases...)
-	m.run(0, "audit", "state/evidence.tar")
+	m.expect(m.Run(0, cutover("--approve", digest)...).Stdout, phrases...)
+	m.Run(0, "audit", "state/evidence.tar")
 }
 
 // count checks that the target has every record, and only the announced duplicates.

@@ -28,13 +28,13 @@ const consumerLag = 20 * time.Second
 //
 //nolint:tparallel // the servers of other tests would lengthen the pause beyond consumerLag
 func TestKeyOrder(t *testing.T) {
-	s := lab.StartSite(t, lab.Options{})
 	session := flinklab.StartSession(t, flink1)
 	for topic, setting := range map[string]string{
 		"drained": "drain: 2m",
 		"waived":  "accept: [{check: boundary/key-order, scope: waived, reason: the order does not matter}]",
 	} {
 		t.Run(topic, func(t *testing.T) {
+			s := lab.StartSite(t, lab.Options{}) // both sites start before either job
 			t.Parallel()
 			m := &migration{user: newUser(t, s), session: session, flink: session.URL}
 			createTopic(t, s.Source, topic, 2)
@@ -56,10 +56,10 @@ func TestKeyOrder(t *testing.T) {
 			awaitConsumers()
 
 			// Without the target's name, init asks whether the Flink consumer passes the records on.
-			m.run(0, m.initCommand(m.flink, m.job.Name, "--rename", topic+"="+topic)...)
+			m.Run(0, m.initCommand(m.flink, m.job.Name, "--rename", topic+"="+topic)...)
 			m.attest()
 			m.Edit(migrationFile, "# drain: 5m", setting, "flushTimeout: 30s", "flushTimeout: 5s")
-			draft := m.run(0, cutover("--dry-run")...)
+			draft := m.Run(0, cutover("--dry-run")...)
 			if topic == "drained" {
 				m.expect(draft.Stdout, "flink-drained", "plain-drained", "The expected wait is")
 			}
@@ -73,7 +73,7 @@ func TestKeyOrder(t *testing.T) {
 				}
 			}
 
-			m.run(0, "-f", "migration.yaml", "rollback", "--rewrite-savepoint", "back", "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted", "--by", "li")
+			m.Run(0, "-f", "migration.yaml", "rollback", "--rewrite-savepoint", "back", "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted", "--by", "li")
 			m.job.Restore = filepath.Join(m.Dir, "back")
 			session.Submit(t, m.job)
 			stopLoad()

@@ -196,11 +196,11 @@ func (p *pauses) cutOver(program, name string) {
 	}
 	if p.rehearse {
 		u.Edit(migrationFile, "flushTimeout: 30s", "flushTimeout: 5s") // the worker's; the cleanup waits this long
-		rehearsal := u.run(0, "-f", "migration.yaml", "rehearse", "-o", "json")
+		rehearsal := u.Run(0, "-f", "migration.yaml", "rehearse", "-o", "json")
 		p.rehearsed = append(p.rehearsed, pauseIn(rehearsal))
 		fmt.Printf("%s, rehearse: %.2f s; ms for each step: %v\n", p.topic, pauseIn(rehearsal), decode[workspace.Rehearsal](p.b, []byte(rehearsal.Stdout)).Steps)
 	}
-	done := u.run(0, cutover("-o", "json", "--approve", u.Digest(u.run(0, cutover("--dry-run")...)))...)
+	done := u.Run(0, cutover("-o", "json", "--approve", u.Digest(u.Run(0, cutover("--dry-run")...)))...)
 	p.reported = append(p.reported, pauseIn(done))
 	p.savepoint = decode[struct{ Savepoint string }](p.b, []byte(done.Stdout)).Savepoint
 	config, err := os.ReadFile(filepath.Join(u.Dir, "connector.json"))

@@ -31,7 +31,7 @@ func shareTheTarget(m *migration) {
 	submit := func() string {
 		id := m.session.Submit(t, job)
 		harness.Await(t, "the northern job to copy", func() bool {
-			assessed := m.run(0, "assess", "--flink", m.flink, "--job", id, "--source-bootstrap", north.Bootstrap, "--target-bootstrap", m.Target.Bootstrap)
+			assessed := m.Run(0, "assess", "--flink", m.flink, "--job", id, "--source-bootstrap", north.Bootstrap, "--target-bootstrap", m.Target.Bootstrap)
 			return strings.Contains(assessed.Stdout, "copies exactly")
 		})
 		return id
@@ -39,14 +39,14 @@ func shareTheTarget(m *migration) {
 	m.addRegion("north", north, submit())
 	m.addRegion("east", m.Source, m.jobID)
 
-	digest := m.Digest(m.run(0, "-f", "all", "cutover", "--dry-run"))
-	m.expect(m.run(0, "-f", "all", "cutover", "--by", "li", "--approve", digest).Stdout, "east, north: The connector has caught up")
-	m.run(0, "-f", "all", "status")
-	m.run(0, "-f", "all", "watch")
+	digest := m.Digest(m.Run(0, "-f", "all", "cutover", "--dry-run"))
+	m.expect(m.Run(0, "-f", "all", "cutover", "--by", "li", "--approve", digest).Stdout, "east, north: The connector has caught up")
+	m.Run(0, "-f", "all", "status")
+	m.Run(0, "-f", "all", "watch")
 	job.Restore = filepath.Join(m.Dir, "back")
-	m.run(0, "-f", "all/north", "rollback", "--rewrite-savepoint", job.Restore, "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted", "--by", "li")
+	m.Run(0, "-f", "all/north", "rollback", "--rewrite-savepoint", job.Restore, "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted", "--by", "li")
 	submit()
-	m.run(0, "-f", "all/east", "status")
+	m.Run(0, "-f", "all/east", "status")
 
 	for _, stop := range m.stopLoads {
 		stop()
@@ -66,7 +66,7 @@ func (m *migration) addRegion(name string, source *lab.Broker, jobID string) {
 	m.T.Helper()
 	region := &user{Site: m.In(m.T, filepath.Join(m.Dir, "all", name))}
 	must(m.T, os.MkdirAll(region.Dir, 0o700))
-	region.run(0, "init", "--name", name, "--flink", m.flink, "--job", jobID, "--connect", m.Worker.RESTURL,
+	region.Run(0, "init", "--name", name, "--flink", m.flink, "--job", jobID, "--connect", m.Worker.RESTURL,
 		"--source-bootstrap", source.Bootstrap, "--target-bootstrap", m.Target.Bootstrap)
 	region.attest()
 	region.Edit(migrationFile, "# sharedTargets:", "sharedTargets:", "flushTimeout: 30s", "flushTimeout: 5s")

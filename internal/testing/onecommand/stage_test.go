@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -153,37 +152,6 @@ type user struct {
 
 func newUser(t testing.TB, s lab.Site) *user { return &user{Site: s.In(t, t.TempDir())} }
 
-// run runs the program, and fails the test unless it exits with the status.
-func (u *user) run(status int, args ...string) lab.Output {
-	u.T.Helper()
-	return u.runUntil(u.T.Context(), status, args...)
-}
-
-// busyWorkers is the error of a cutover whose only finding is a rebalance of the workers' group.
-const busyWorkers = "the job keeps running, because the cutover would fail: blocked by 1 finding\n  worker/rebalancing: group "
-
-// runUntil is like run, and sends SIGKILL when the context ends.
-//
-// The cases of a test share one worker, which rebalances whenever one of them changes its connector. If that
-// makes a cutover refuse to stop the job, the user tries again, at most twice. A benchmark has
-// the worker to itself, so it does not try again.
-func (u *user) runUntil(ctx context.Context, status int, args ...string) lab.Output {
-	u.T.Helper()
-	if _, isTest := u.T.(*testing.T); isTest {
-		for range 2 {
-			out := u.RunUntil(ctx, lab.AnyStatus, args...)
-			if strings.Contains(out.Stderr, busyWorkers) {
-				continue
-			}
-			if out.Status != status {
-				u.T.Fatalf("exit status %d, want %d", out.Status, status)
-			}
-			return out
-		}
-	}
-	return u.RunUntil(ctx, status, args...)
-}
-
 // jobFlags identify a job and its clusters for assess and init.
 func (u *user) jobFlags(flink, job string) []string {
 	return []string{"--flink", flink, "--job", job, "--source-bootstrap", u.Source.Bootstrap, "--target-bootstrap", u.Target.Bootstrap}
@@ -192,7 +160,7 @@ func (u *user) jobFlags(flink, job string) []string {
 // initialize runs init, and edits only what the file's TODO comments ask for.
 func (u *user) initialize(flink, job string, flags ...string) {
 	u.T.Helper()
-	u.run(0, u.initCommand(flink, job, flags...)...)
+	u.Run(0, u.initCommand(flink, job, flags...)...)
 	u.attest()
 	u.waive()
 }

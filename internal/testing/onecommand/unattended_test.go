@@ -49,15 +49,15 @@ const ready, needsDecision = "Verdict: ready", "Verdict: needs a decision"
 // expectVerdict runs init, and fills in the three usual lines. It waives nothing.
 func (m *migration) expectVerdict(phrases ...string) {
 	m.T.Helper()
-	m.expect(m.run(0, m.initCommand(m.flink, m.job.Name)...).Stdout, phrases...)
+	m.expect(m.Run(0, m.initCommand(m.flink, m.job.Name)...).Stdout, phrases...)
 	m.attest()
 }
 
 // expectBlocked checks that the dry run blocks, and that cutover leaves the job running.
 func (m *migration) expectBlocked(phrases ...string) {
 	m.T.Helper()
-	m.expect(m.run(3, cutover("--dry-run")...).All(), phrases...)
-	m.expect(m.run(3, cutover()...).All(), phrases...)
+	m.expect(m.Run(3, cutover("--dry-run")...).All(), phrases...)
+	m.expect(m.Run(3, cutover()...).All(), phrases...)
 	m.awaitCopying()
 }
 
@@ -108,7 +108,7 @@ func cancelTheSecondJob(m *migration) {
 
 	m.session.Cancel(m.T, id)
 	harness.Await(m.T, "Flink's metrics to show a record that was copied only once", func() bool {
-		assessed := m.run(0, "assess", "--flink", m.flink, "--job", m.job.Name,
+		assessed := m.Run(0, "assess", "--flink", m.flink, "--job", m.job.Name,
 			"--source-bootstrap", m.Source.Bootstrap, "--target-bootstrap", m.Target.Bootstrap)
 		return strings.Contains(assessed.Stdout, "Verdict: ready")
 	})
@@ -142,19 +142,19 @@ func migrateFromTheGroup(m *migration) {
 	m.write(load{label: " poison", partitions: 1, backlog: 1})
 	harness.Await(m.T, "the job to fail", func() bool { return m.session.Restarting(m.T, m.jobID) })
 
-	advice := m.run(3, m.initCommand(m.flink, m.job.Name)...).Stdout
+	advice := m.Run(3, m.initCommand(m.flink, m.job.Name)...).Stdout
 	command := regexp.MustCompile(`flinkmm2 (init .*--group ` + m.job.Name + ` .*)`).FindStringSubmatch(advice)
 	if command == nil {
 		m.T.Fatalf("init prints no command for the job's group:\n%s", advice)
 	}
-	m.run(0, strings.Fields(command[1])...)
+	m.Run(0, strings.Fields(command[1])...)
 	m.attest()
 	m.Edit(migrationFile, "# isolation: {value: LEVEL}", "isolation: {value: read_uncommitted}",
 		"# groupWindow: 70s", "groupWindow: 3s", "# checkpointing: {value: 1m}", "checkpointing: {value: 1s}")
-	m.run(0, "-f", "migration.yaml", "rehearse")
+	m.Run(0, "-f", "migration.yaml", "rehearse")
 	m.session.Cancel(m.T, m.jobID)
 	m.Edit(migrationFile, "# flinkStopped:", "flinkStopped:")
-	digest := m.Digest(m.run(3, cutover()...))
+	digest := m.Digest(m.Run(3, cutover()...))
 	ofRestarts := repeats(m.T, m.Target, m.routes[0].to)
 	m.approveAndExpect(digest, "The cutover is done and proven.") // the journal has no stop, so the pause is not known
 	if added, limit := m.compareAll()-ofRestarts, m.forecast().AtMost; added > limit {
