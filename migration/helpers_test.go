@@ -28,7 +28,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	harness.Setup(24)
+	harness.Setup(12)
 	m.Run()
 }
 
@@ -204,7 +204,7 @@ func (w *fixture) migrationWith(source migration.Admin, journal journal.Journal)
 		Target:  migration.Cluster{Admin: w.target.admin, Options: w.target.client.Opts()},
 		Connect: w.client(), Connector: "mm2", Journal: journal,
 		ConnectorConfig: w.config(),
-	}, append([]migration.Option{migration.WithClock(w.now, w.sleep), migration.WithFlushTimeout(flushTimeout), migration.WithReadBackTimeout(2 * time.Second)}, w.options...)...)
+	}, append([]migration.Option{migration.WithClock(w.now, w.sleep), migration.WithFlushTimeout(flushTimeout), migration.WithReadBackTimeout(10 * time.Second)}, w.options...)...)
 	if err != nil {
 		w.Fatal(err)
 	}

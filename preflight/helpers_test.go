@@ -35,7 +35,7 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	harness.Setup(16)
+	harness.Setup(8)
 	goleak.VerifyTestMain(m)
 }
 

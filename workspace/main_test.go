@@ -9,6 +9,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	harness.Setup(20)
+	harness.Setup(14)
 	m.Run()
 }
