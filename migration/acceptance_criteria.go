@@ -135,7 +135,7 @@ func criteria() []criterion {
 		},
 		{
 			AcceptNoCompanions, "There is no MirrorCheckpointConnector and no MirrorHeartbeatConnector",
-			"Delete the other connector with the request DELETE <WORKER>/connectors/<OTHER>", checkNoCompanions,
+			"Delete the other connector in the files or the tool that manage it", checkNoCompanions,
 		},
 		{
 			AcceptNoSynchronisation, "No offset-sync, group offset, topic config or ACL was synchronised since the start",

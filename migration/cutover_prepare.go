@@ -453,7 +453,7 @@ func (c *cutover) createConnector(ctx context.Context) (err error) {
 	return err
 }
 
-// renewConnector is createConnector for a connector in which a rollback may have left added topics.
+// renewConnector is createConnector for a connector in which a rollback may have left offsets or an old config.
 func (c *cutover) renewConnector(ctx context.Context) error {
 	if err := c.m.clearLeftovers(ctx); err != nil {
 		return err

@@ -166,7 +166,7 @@ package migration
 //     The journal keeps the assessment's sample for the checks after the stop (assess.go).
 //   - To keep the pause short, a cutover reuses the slow checks, reads the last records ahead, and lets consecutive
 //     steps share one observation (pause.go).
-//   - leftovers.go clears what a rollback has left of added topics. The draft is checked as if that were done.
+//   - leftovers.go clears what a rollback has left in the connector. The draft is checked as if that were done.
 //   - A cutover puts its connector in service, and a rollback takes it out (service.go). The proof of a plan is the
 //     service's comparison with the option Strict (watch_plan.go). Without WithService, the service's state is in memory.
 //   - If an operator owns the job or the connector, each change is a patch of its resource (operator.go, strimzi.go).

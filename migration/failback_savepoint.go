@@ -196,8 +196,13 @@ func prepareSavepoint(plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailb
 	}
 	missing, uncopied := maps.Clone(rewrite.Next), notReplaced(plan)
 	for _, waiver := range r.Acceptances {
-		if waiver.Check == checkid.RollbackTopicDeleted {
-			uncopied[waiver.Scope] = true
+		_, hasOffsets := rewrite.Next[partitionOf(waiver.Scope, 0)]
+		if waiver.Check != checkid.RollbackTopicDeleted || hasOffsets {
+			continue
+		}
+		uncopied[waiver.Scope] = true
+		if slices.Contains(topicsOf(plan), waiver.Scope) { // the rollback has seen that it is deleted
+			rewrite.Deleted = append(rewrite.Deleted, waiver.Scope)
 		}
 	}
 	for _, p := range sources.Positions() {

@@ -23,8 +23,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// A topic that an update has added does not return to the old job, so a rollback leaves it in the connector's
-// config and offsets. The next cutover removes both before it stops the job. Its draft is checked as if that were done.
+// A topic that an update has added, or that the source has deleted, does not return to the old job, so a rollback leaves it in the connector's
+// config and offsets. The next cutover removes both before it stops the job, and applies any other change of the config. Its draft is checked as if that were done.
 
 // addedOffsets returns the digest of Connect's offsets for each topic that only an update has selected.
 func (r *reconciler) addedOffsets(ctx context.Context) map[string]string {
@@ -51,17 +51,17 @@ func (r *reconciler) addedOffsets(ctx context.Context) map[string]string {
 	return topicOffsets(topics, stored.Offsets)
 }
 
-// leftovers is what a rollback has left of the added topics. The zero value is nothing.
+// leftovers is what a rollback has left in the connector. The zero value is nothing.
 type leftovers struct {
 	selected []string // the added topics that the migration still selects, sorted
-	cleared  []string // those of the others whose offsets are to be removed, sorted
+	cleared  []string // the added and the deleted topics whose offsets are to be removed
 	alias    string
 	offsets  history.Offsets    // of the cleared topics
 	keys     []string           // in which the connector differs from config
 	config   connectrest.Config // the migration's
 }
 
-// findLeftovers reads the leftovers of the last plan that ran. It asks no server unless that plan was rolled back with added topics.
+// findLeftovers reads the leftovers of the last plan that ran. It asks no server unless that plan was rolled back.
 func (m *Migration) findLeftovers(ctx context.Context) (left leftovers, err error) {
 	defer addPrefix(&err, "read what the rollback has left in connector "+m.connector)
 	past := m.readJournal(ctx)
@@ -69,7 +69,7 @@ func (m *Migration) findLeftovers(ctx context.Context) (left leftovers, err erro
 		return left, nil
 	}
 	h := past.Plan(past.LastResume.Plan)
-	if hasEnded := h.Aborted || h.ReturnedToFlink; !hasEnded || len(h.AddedTopics) == 0 {
+	if !h.Aborted && !h.ReturnedToFlink {
 		return left, nil
 	}
 	info, err := m.connectorInfo(ctx)
@@ -90,6 +90,7 @@ func (m *Migration) findLeftovers(ctx context.Context) (left leftovers, err erro
 	if selector == nil || left.config[mm2config.KeySourceAlias] != left.alias {
 		return left, nil // the checks report such a config
 	}
+	left.cleared = collect.SortedUnique(h.DeletedTopics)
 	for _, topic := range collect.SortedUnique(h.AddedTopics) {
 		if selector.Copies(topic) || slices.Contains(m.topics, topic) {
 			left.selected = append(left.selected, topic)
@@ -106,6 +107,9 @@ func (m *Migration) findLeftovers(ctx context.Context) (left leftovers, err erro
 	}
 	for _, f := range (preflight.Facts{Connector: offsetmap.Known(info)}).OtherConfig(left.config) {
 		left.keys = append(left.keys, f.Scope)
+	}
+	if len(left.cleared) == 0 {
+		return left, nil
 	}
 	left.offsets, err = m.unchangedOffsets(ctx, h, left.alias, left.cleared)
 	left.cleared = collect.SortedKeys(engine.DigestByTopic(left.offsets))
@@ -209,7 +213,7 @@ func (left leftovers) findings() (found []offsetmap.Finding) {
 		found = append(found, offsetmap.Finding{Check: check, Severity: offsetmap.Warn, Scope: scope, Acceptable: offsetmap.Never, Detail: detail})
 	}
 	for _, topic := range left.cleared {
-		warn(checkid.OffsetsUnplanned, topic, "the cutover clears the Connect offsets that the rollback has left for this topic, and does not copy the topic")
+		warn(checkid.OffsetsUnplanned, topic, "the cutover clears the Connect offsets of this topic, which the rollback did not return to the job")
 	}
 	if len(left.keys) > 0 {
 		warn(checkid.ConnectorOtherConfig, "", "the cutover gives the stopped connector the migration's config, which differs in "+english.Join(escape.Names(left.keys)))

@@ -113,12 +113,9 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 		m.catchUp(ctx, plan)
 		account, done := m.newAccountant(ctx, plan, o.Acceptances)
 		defer done()
-		if err := m.checkBeforeRollback(ctx, plan, account); err != nil {
+		groups, err := m.tryRollback(ctx, plan, account)
+		if err != nil {
 			return nil, err
-		}
-		groups, blockers := m.tryRollbackDrain(ctx, plan)
-		if len(blockers) > 0 {
-			return nil, notStopped(cmp.Or(ctx.Err(), drainHalt(blockers)))
 		}
 		r, err := m.reachRollbackGoal(ctx, engine.Rollback, plan, o.Acceptances)
 		var out *RolledBack
@@ -128,7 +125,7 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 		if !r.rollbackBegun {
 			return nil, err
 		}
-		end := journal.Entry{Act: journal.OpRollback, Phase: journal.PhaseDone, Plan: plan.Digest}
+		end := journal.Entry{Act: journal.OpRollback, Phase: journal.PhaseDone, Plan: plan.Digest, Stood: map[string]string{}}
 		if err == nil {
 			end.Accepted = slices.Concat(r.unfenced, r.operator)
 		}
@@ -140,7 +137,10 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 			maps.Copy(end.Stood, r.added)
 		}
 		if err == nil && out.Started {
-			end.Accepted = append(end.Accepted, deletedTopics(plan, r.seen, o.Acceptances)...)
+			for _, deleted := range deletedTopics(plan, r.seen, o.Acceptances) {
+				end.Accepted = append(end.Accepted, deleted)
+				end.Stood[deleted.Scope] = engine.DigestByTopic(valueOf(r.seen.Stored).Offsets)[deleted.Scope]
+			}
 			end.CameTo = append(end.CameTo, out.Boundary.progress(r.seen)...)
 			for _, p := range out.Boundary.Partitions {
 				if p.Added && !p.Stored.IsNone() {
@@ -160,6 +160,36 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 		m.hold(ctx, plan, statetopic.Rollback, out == nil || out.Started)
 		return out, err
 	})
+}
+
+// CheckRollback returns the error with which [Migration.Rollback] would refuse to stop the connector because of its operator, its
+// copy or its consumers. It saves only the progress of its comparison. Use it before you stop several connectors of one job.
+func (m *Migration) CheckRollback(ctx context.Context, plan *offsetmap.Plan, o RollbackOptions) error {
+	if err := m.checkPlan(plan); err != nil {
+		return prefixed("rollback", err)
+	}
+	watcher := &observer{m: m, plan: plan, goal: engine.Rollback}
+	watcher.observeAfter(ctx, m.readJournal(ctx))
+	found := offsetmap.Accept(m.operatorFindings(ctx, plan, watcher.facts, false), o.Acceptances)
+	if err := preflight.Blocked(collect.Without(found, func(f offsetmap.Finding) bool { return f.Check != checkid.RollbackOperator })); err != nil {
+		return notStopped(err)
+	}
+	account, done := m.newAccountant(ctx, plan, o.Acceptances)
+	defer done()
+	_, err := m.tryRollback(ctx, plan, account)
+	return cmp.Or(err, ctx.Err())
+}
+
+// tryRollback does what a rollback can do while the connector copies, and returns the groups that it must drain.
+func (m *Migration) tryRollback(ctx context.Context, plan *offsetmap.Plan, account *accountant) (none readers.Census, _ error) {
+	if err := m.checkBeforeRollback(ctx, plan, account); err != nil {
+		return none, err
+	}
+	groups, blockers := m.tryRollbackDrain(ctx, plan)
+	if len(blockers) > 0 {
+		return none, notStopped(cmp.Or(ctx.Err(), drainHalt(blockers)))
+	}
+	return groups, nil
 }
 
 // checkBeforeRollback makes the long comparison, and refuses a rollback whose offsets would be blocked, while the connector still copies.

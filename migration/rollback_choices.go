@@ -82,8 +82,6 @@ type ChoicesOptions struct {
 	// Tail limits the comparison of the end of the target. Its Records and Bytes also limit
 	// the counting of each source partition from C onward. Counting takes at most a minute.
 	Tail TailBounds
-	// TryDrain also tries the rollback's drain, which can take the limit of [WithDrain]. A group that needs longer gives a finding.
-	TryDrain bool
 }
 
 // RollbackChoices counts the records that each failback mode would duplicate or lose. It compares what is
@@ -118,10 +116,6 @@ func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 	account.ask(ctx)
 	rows, findings := reverseOffsets(plan, seen, nil)
 	out.Findings = collect.NonNil(slices.Concat(findings, account.findings(ctx), account.leftBehind()))
-	if o.TryDrain {
-		_, blockers := m.tryRollbackDrain(ctx, plan)
-		out.Findings = append(out.Findings, blockers...)
-	}
 	out.Repairable = account.isRepairable(ctx) && !slices.ContainsFunc(findings, isLostForGood)
 	slices.SortStableFunc(out.Findings, offsetmap.Finding.Compare)
 	if rows == nil { // the counts help to decide whether to waive the findings

@@ -32,6 +32,9 @@ func (r *statusReading) fillDeadlines(ctx context.Context, s *Status) {
 	default:
 		started = true
 	}
+	if slices.ContainsFunc(body.Rows, r.isRecreated) { // no rollback is possible
+		return
+	}
 	origin := "savepoint"
 	if body.Savepoint == nil {
 		origin = "committed offsets"
@@ -42,6 +45,12 @@ func (r *statusReading) fillDeadlines(ctx context.Context, s *Status) {
 	}
 	slices.SortStableFunc(paths, compareDeadlines)
 	s.LatestRollback = paths
+}
+
+func (r *statusReading) isRecreated(row offsetmap.Row) bool {
+	var none offsetmap.TopicID
+	now := valueOf(r.Measured)[row.TopicPartition].TopicID
+	return now != none && row.TopicID != none && now != row.TopicID
 }
 
 // compareDeadlines orders rollback paths: by deadline, then unknown deadlines, then no deadline.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
+	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -70,7 +71,7 @@ func choicesWithoutStart(forms []migration.FormChoice, connector string) *migrat
 // addChoices adds the costs and the findings of another migration to those of the job.
 func addChoices(job, other *migration.RollbackChoices) {
 	job.Unverified = cmp.Or(job.Unverified, other.Unverified)
-	job.Repairable = job.Repairable || other.Repairable
+	job.Repairable = (job.Repairable || other.Repairable) && !hasLastingGap(job) && !hasLastingGap(other)
 	job.Findings = append(job.Findings, other.Findings...)
 	slices.SortStableFunc(job.Findings, offsetmap.Finding.Compare)
 	for i, f := range other.Forms {
@@ -83,6 +84,11 @@ func addChoices(job, other *migration.RollbackChoices) {
 			sum.Why = f.Why
 		}
 	}
+}
+
+// hasLastingGap reports whether a target lacks records that no repair can copy.
+func hasLastingGap(c *migration.RollbackChoices) bool {
+	return !c.Repairable && slices.ContainsFunc(c.Findings, func(f offsetmap.Finding) bool { return f.Check == checkid.RollbackProofFailed })
 }
 
 // lowestChoices returns each partition of the migration that has copied the least of it, and counts the offsets that

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -126,10 +127,10 @@ func TestRollback_DeletesTheTrialOfAKilledCutover(t *testing.T) {
 
 func TestRollback_LeavesOutADeletedTopicWithAWaiver(t *testing.T) {
 	t.Parallel()
-	s := &service{Env: settest.Start(t), t: t}
+	s := &service{Env: settest.Start(t, fastFlush()), t: t}
 	s.AddTopic("refunds")
 	s.CreateTopic(s.Target, "refunds")
-	s.flink, s.path = s.AddMigration("orders", func(c *flinktest.Config) { c.Topics = append(c.Topics, "refunds") })
+	s.flink, s.path = s.AddMigration("orders", func(c *flinktest.Config) { c.Pattern = regexp.MustCompile("refunds") })
 	s.cutOver()
 	s.Idle("refunds")
 	s.prove()
@@ -151,6 +152,12 @@ func TestRollback_LeavesOutADeletedTopicWithAWaiver(t *testing.T) {
 	s.must(err)
 	_, err = bundle.Audit()
 	s.must(err)
+
+	s.must(s.flink.Restore(t.Context(), back.Savepoint.Location))
+	s.edit("topics", "orders")
+	s.Edit(s.path, `, "refunds"]`, "]")
+	s.cutOver()
+	s.CheckCopy("orders", s.Target, "orders")
 }
 
 func TestRollbackChoices_NamesAddedTopicsAndNoRepairOfRemovedOnes(t *testing.T) {

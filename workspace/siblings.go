@@ -8,8 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/base/collect"
-	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/files/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/flink/jobgraph"
 	"github.com/flinkmm2/flinkmm2/internal/flink/yarn"
@@ -98,10 +96,9 @@ func (r *rollback) undoSiblings(ctx context.Context) (err error) {
 		}
 		return sibling.result.Offsets, err
 	}
-	// A rollback that will be refused comes first, so that the other connectors keep copying.
-	for _, one := range each(collect.Without(r.group, func(m member) bool { return r.mayStop(ctx, m) }), 1, undo) {
-		if one.Err != nil {
-			return fmt.Errorf(siblingFailed, one.Name, one.Err)
+	for _, m := range r.group { // if one is refused, all connectors keep copying
+		if err := r.checkSibling(ctx, m.Value); err != nil {
+			return fmt.Errorf(siblingFailed, m.Name, err)
 		}
 	}
 	for _, one := range each(r.group, len(r.group), undo) {
@@ -172,31 +169,17 @@ func (r *rollback) saveJobOffsets(ctx context.Context, s *session.Session, offse
 	return s.Save(statedir.Boundary, offsets)
 }
 
-// mayStop compares the unverified records of a sibling, tries its drain, and reports whether its rollback would stop its connector.
-func (r *rollback) mayStop(ctx context.Context, m member) bool {
-	sibling := rollback{RollbackOptions: r.RollbackOptions, s: m.Value.session()}
-	waives := func(check string) bool {
-		return slices.ContainsFunc(sibling.waiversOfStop(), func(a offsetmap.Acceptance) bool { return a.Check == check })
+// checkSibling returns the error with which the rollback of a sibling would refuse to stop its connector.
+func (r *rollback) checkSibling(ctx context.Context, w *Workspace) error {
+	if !w.history().Progress.Started {
+		return nil
 	}
-	if !m.Value.history().Progress.Started {
-		return true
-	}
-	if waives(checkid.RollbackUnverified) {
-		status, _ := m.Value.Status(ctx)
-		return waives(checkid.RollbackProofFailed) || status == nil || status.Failure != migration.FailureProof
-	}
-	s, plan, err := m.Value.planned(ctx)
+	s, plan, err := w.planned(ctx)
 	if err != nil {
-		return false
+		return err
 	}
-	choices, err := s.Steps.RollbackChoices(ctx, plan, migration.ChoicesOptions{Tail: migration.TailBounds{Records: 1}, TryDrain: true}) // only its findings matter
-	return err == nil && !slices.ContainsFunc(choices.Findings, func(f offsetmap.Finding) bool {
-		if f.Check == checkid.BoundaryDrain { // the drain has applied its waivers
-			return true
-		}
-		refusesEarly := []string{checkid.RollbackUnverified, checkid.RollbackProofFailed, checkid.RollbackTopicDeleted, checkid.SourcePartitionMissing}
-		return slices.Contains(refusesEarly, f.Check) && !waives(f.Check)
-	})
+	sibling := rollback{RollbackOptions: r.RollbackOptions, s: s}
+	return s.Steps.CheckRollback(ctx, plan, migration.RollbackOptions{Acceptances: sibling.waiversOfStop()})
 }
 
 // shareFailback copies the journal's record that the job was returned to Flink to the journals of the

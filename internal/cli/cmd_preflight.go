@@ -68,8 +68,12 @@ whether the target has them. These records go only to stdout, never to a file.`,
 			if err != nil {
 				return fmt.Errorf("preflight: %w", err)
 			}
-			if a.output == "table" && len(request.Earlier) == 0 && hasReplacedJob(ctx, s, report) { // the fixes of the findings would harm the copy
-				return hint.Next(hint.Blockedf("preflight: connector %s is already in service, so there is nothing to cut over", s.Connector.Name), "{run:status}")
+			var inService error
+			if len(request.Earlier) == 0 && hasReplacedJob(ctx, s, report) {
+				inService = hint.Next(hint.Blockedf("preflight: connector %s is already in service, so there is nothing to cut over", s.Connector.Name), "{run:status}")
+			}
+			if inService != nil && a.output == "table" { // the fixes of the findings would harm the copy
+				return inService
 			}
 			a.topics = report.Topics
 			d := report.Document(time.Now(), s.Names(nil))
@@ -80,6 +84,9 @@ whether the target has them. These records go only to stdout, never to a file.`,
 				}
 			}); err != nil {
 				return err
+			}
+			if inService != nil {
+				return inService
 			}
 			if blocked := report.Err(); blocked != nil {
 				return shownError{fmt.Errorf("preflight: %w", blocked)}

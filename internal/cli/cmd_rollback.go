@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -24,6 +25,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
@@ -337,6 +339,9 @@ func (a *app) choices(ctx context.Context, s *session.Session, plan *offsetmap.P
 				a.command(new(rollbackFlags).with("--form", string(journal.FormOldSavepoint))...))
 		case allows(journal.FormSavepoint):
 			fmt.Fprintf(w, "\nto stop the connector and write a savepoint with the rollback offsets:\n    %s\n", a.rewriteCommand(s, plan))
+			if preflight.Blocked(found.Findings) != nil {
+				fmt.Fprintln(w, "each blocking finding needs a fix or a waiver, which that command prints")
+			}
 		}
 	})
 }
@@ -477,14 +482,17 @@ func rewrittenPage(w io.Writer, done *workspace.RollbackResult) {
 	if !s.Written {
 		how = "already written by an earlier run"
 	}
-	fmt.Fprintf(w, "savepoint %s holds the rollback offsets (C') for %s, %s\n\n", s.Location, english.Count(len(s.Splits), "partition"), how)
+	returned := collect.Without(s.Splits, func(c flinkstate.SplitChange) bool {
+		return c.How == flinkstate.SplitKept || c.How == flinkstate.SplitRemoved
+	})
+	fmt.Fprintf(w, "savepoint %s holds the rollback offsets (C') for %s, %s\n\n", s.Location, english.Count(len(returned), "partition"), how)
 	tables.Line(w, "PARTITION", "C'", "BEFORE", "SPLIT")
 	for _, split := range s.Splits {
 		before := tables.Dash(split.From)
 		if !split.Marker.IsNone() {
 			before = split.Marker
 		}
-		tables.Line(w, split.TopicPartition, split.To, before, split.How)
+		tables.Line(w, split.TopicPartition, tables.Dash(split.To), before, split.How)
 	}
 	fmt.Fprintln(w)
 	for _, finding := range s.Findings {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
+	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/steps/engine"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -37,6 +38,9 @@ type Plan struct {
 	Config, FirstConfig map[string]string
 	// OtherTopics is [journal.Entry.OtherTopics] of the start and of the updates.
 	OtherTopics map[string]int
+
+	// DeletedTopics lists the topics that a rollback has left out, because the source had deleted them.
+	DeletedTopics []string
 
 	Undone   *journal.Entry // the last operation of a rollback or a failback
 	Failback *journal.Entry // the last finished failback
@@ -204,6 +208,11 @@ func (r *replay) addOwnEntry(e *journal.Entry) {
 	case journal.OpRollback:
 		r.RolledBack = true
 		r.AddedTopics = append(r.AddedTopics, e.Topics...)
+		for _, waived := range e.Accepted {
+			if waived.Check == checkid.RollbackTopicDeleted {
+				r.DeletedTopics = append(r.DeletedTopics, waived.Scope)
+			}
+		}
 		r.RollbackDone, r.LastRollbackDone = done, done
 		r.Aborted = r.Aborted || done // a failed rerun does not undo a finished rollback
 	}
@@ -240,6 +249,7 @@ func (r *replay) addOwnResume(e *journal.Entry) {
 	if e.CancelsRollback && e.Phase == journal.PhaseDone {
 		r.RolledBack, r.Stopped, r.LastRollbackDone = false, false, false
 		r.Undone = nil
+		r.DeletedTopics = nil
 		clear(r.progress)
 	}
 	if e.Phase == journal.PhaseBegin {

@@ -55,7 +55,7 @@ type View struct {
 	planAt    map[string]int   // the index of the entry that made each plan, by digest
 }
 
-// OpClearLeftovers is the operation in which a cutover removes what a rollback has left of the topics that updates had added.
+// OpClearLeftovers is the operation in which a cutover removes what a rollback has left in the connector.
 const OpClearLeftovers = "clear-leftovers"
 
 // OpJobOffsets records that the file of the rollback offsets has been given the lowest offsets of the job's connectors.

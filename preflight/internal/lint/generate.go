@@ -224,6 +224,7 @@ func (t Template[_]) setCopyKeys(g GeneratedConfig) {
 	g.set("refresh.topics.enabled", "true", "discovers partitions that are added to the source")
 	g.set("refresh.topics.interval.seconds", "60", "discovers new partitions within a minute; the default is ten minutes")
 	g.set("source.consumer.auto.offset.reset", "earliest", "a partition without a stored offset (cutover offset 0, or a new partition) starts at its first record")
+	g.set("source.consumer.allow.auto.create.topics", "false", "the connector does not create a deleted source topic again")
 	g.set("source.consumer.isolation.level", string(t.Isolation), "the old job's isolation level; a different level copies more or fewer records")
 	g.set("key.converter", byteArrayConverter, "keys are copied byte for byte")
 	g.set("value.converter", byteArrayConverter, "values are copied byte for byte")
