@@ -85,10 +85,11 @@ func (t *Topic) takeProgress(saved statetopic.TopicProgress) {
 	t.Progress.Partitions = nil
 	for partition, at := range saved.Partitions {
 		repairs := t.Repaired[partition].Count
-		if repairs > at.Ledger.Repairs() {
+		isOfOtherStart := at.Start != t.Start[partition] && repairs == at.Ledger.Repairs()
+		if isOfOtherStart || repairs > at.Ledger.Repairs() {
 			t.Progress.OtherWriter = "" // a comparison from the earlier start takes the rewound records for foreign ones
 		}
-		if isOfOtherStart := at.Start != t.Start[partition] && repairs == at.Ledger.Repairs(); !isOfOtherStart {
+		if !isOfOtherStart {
 			t.SetPartition(partition, at)
 		}
 	}

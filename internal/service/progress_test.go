@@ -99,3 +99,15 @@ func TestTopic_ProgressOfAnotherStartIsVoid(t *testing.T) {
 		t.Errorf("got the verdict %d and the needed offset %d, want nothing compared from the new start, 120", verdict, topic.Needed(0))
 	}
 }
+
+func TestTakeProgress_ForgetsTheWriterThatAComparisonFromAnotherStartHasSeen(t *testing.T) {
+	planned := statetopic.Position{Source: 160, Target: 28}
+	saved := statetopic.TopicProgress{OtherWriter: "a sign", Partitions: map[int32]statetopic.PartitionProgress{0: {Start: planned}}}
+	for start, want := range map[statetopic.Position]string{planned: "a sign", {Source: 28, Target: 28}: ""} {
+		topic := Topic{Topic: statetopic.Topic{Start: map[int32]statetopic.Position{0: start}}}
+		topic.takeProgress(saved)
+		if got := topic.Progress.OtherWriter; got != want {
+			t.Errorf("with the start %v, the sign is %q, want %q", start, got, want)
+		}
+	}
+}
