@@ -74,3 +74,13 @@ func (tr *trial) checkStoppedOnce() error {
 	}
 	return tr.flink.Err()
 }
+
+func (tr *trial) checkNoTrialConnector(ctx context.Context) error {
+	names, err := tr.Env.Connect().ListConnectors(ctx)
+	for name := range names {
+		if strings.HasPrefix(name, tr.name+"-flinkmm2-trial") {
+			return fmt.Errorf("the cutover has left connector %s", name)
+		}
+	}
+	return err
+}

@@ -38,9 +38,17 @@ type point struct {
 	at   request
 }
 
-// mainPath has every write to Connect of a cutover and of its rollbacks.
-var mainPath = []point{
+// trialConnectors has the writes with which a cutover tries the connector's logins.
+var trialConnectors = []point{
 	{oneCommand, createConnector},
+	{oneCommand, request{createConnector.kind, 2}},
+	{oneCommand, request{"DELETE /connectors/{other}", 1}},
+	{oneCommand, request{"DELETE /connectors/{other}", 2}},
+}
+
+// mainPath has every other write to Connect of a cutover and of its rollbacks.
+var mainPath = []point{
+	{oneCommand, request{createConnector.kind, 3}},
 	{oneCommand, writeOffsets},
 	{oneCommand, resume},
 	{"rollback before the start", writeOffsets},
@@ -75,4 +83,4 @@ func stepsOf(points []point) (steps []string) {
 }
 
 // allPoints returns the points of all steps.
-func allPoints() []point { return slices.Concat(mainPath, singleSteps) }
+func allPoints() []point { return slices.Concat(trialConnectors, mainPath, singleSteps) }

@@ -15,7 +15,7 @@ func responsesFail() []Case {
 		cases = append(cases, c)
 	}
 	for _, w := range mainPath {
-		add(Case{Step: w.step, Fault: "response truncated", When: w.at.kind, memory: true, run: withResponse(w.step, w.at.kind, func(e *Exchange) error {
+		add(Case{Step: w.step, Fault: "response truncated", When: w.at.String(), memory: true, run: withResponse(w.step, w.at, func(e *Exchange) error {
 			a, err := e.Forward()
 			if err == nil {
 				e.ReplyHalf(a)
@@ -23,14 +23,14 @@ func responsesFail() []Case {
 			}
 			return err
 		})})
-		add(Case{Step: w.step, Fault: "request executed, connection cut without a response", When: w.at.kind, memory: true, run: withResponse(w.step, w.at.kind, func(e *Exchange) error {
+		add(Case{Step: w.step, Fault: "request executed, connection cut without a response", When: w.at.String(), memory: true, run: withResponse(w.step, w.at, func(e *Exchange) error {
 			_, err := e.Forward()
 			if err == nil {
 				e.Cut()
 			}
 			return err
 		})})
-		add(Case{Step: w.step, Fault: "request sent twice by a proxy, second response returned", When: w.at.kind, memory: true, run: withResponse(w.step, w.at.kind, func(e *Exchange) error {
+		add(Case{Step: w.step, Fault: "request sent twice by a proxy, second response returned", When: w.at.String(), memory: true, run: withResponse(w.step, w.at, func(e *Exchange) error {
 			_, err := e.Forward()
 			if err != nil {
 				return err
@@ -41,7 +41,7 @@ func responsesFail() []Case {
 			}
 			return err
 		})})
-		add(Case{Step: w.step, Fault: "response delayed beyond the timeout", When: w.at.kind, run: withResponse(w.step, w.at.kind, func(e *Exchange) error {
+		add(Case{Step: w.step, Fault: "response delayed beyond the timeout", When: w.at.String(), run: withResponse(w.step, w.at, func(e *Exchange) error {
 			_, err := e.Forward()
 			if err != nil {
 				return err
@@ -68,8 +68,8 @@ func responsesFail() []Case {
 	return cases
 }
 
-// withResponse lets respond handle the first request of a kind.
-func withResponse(step, kind string, respond func(*Exchange) error) func(context.Context, *trial) (*Outcome, error) {
+// withResponse lets respond handle one request.
+func withResponse(step string, at request, respond func(*Exchange) error) func(context.Context, *trial) (*Outcome, error) {
 	return func(ctx context.Context, tr *trial) (*Outcome, error) {
 		if err := tr.runUpTo(ctx, step); err != nil {
 			return nil, err
@@ -80,7 +80,7 @@ func withResponse(step, kind string, respond func(*Exchange) error) func(context
 		}
 		reached := make(chan struct{})
 		tr.proxy.Intercept(func(e *Exchange) bool {
-			if e.Kind != kind || e.Nth != 1 {
+			if e.Kind != at.kind || e.Nth != at.nth {
 				return false
 			}
 			close(reached)
@@ -97,7 +97,7 @@ func withResponse(step, kind string, respond func(*Exchange) error) func(context
 		select {
 		case <-reached:
 		default:
-			return out, fmt.Errorf("%s sent no %s: exit %d: %s", step, kind, out.First.Status, out.First.stderr)
+			return out, fmt.Errorf("%s sent no %s: exit %d: %s", step, at, out.First.Status, out.First.stderr)
 		}
 		tr.proxy.Intercept(nil)
 		return out, tr.retryAndFinish(ctx, step, out)

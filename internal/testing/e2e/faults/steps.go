@@ -112,7 +112,7 @@ func (tr *trial) checkResult(ctx context.Context, step string, out *Outcome) (er
 		out.Lost, out.Duplicates, err = tr.countFailback(ctx, step)
 	case oneCommand:
 		out.Lost, out.Duplicates, err = tr.count(ctx)
-		err = errors.Join(err, tr.checkStoppedOnce())
+		err = errors.Join(err, tr.checkStoppedOnce(), tr.checkNoTrialConnector(ctx))
 	case "restore":
 		out.Lost, out.Duplicates, err = tr.count(ctx)
 		err = errors.Join(err, tr.restoredExactly())

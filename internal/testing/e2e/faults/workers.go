@@ -21,7 +21,7 @@ func workersFail() []Case {
 	}
 	for _, w := range mainPath {
 		for _, when := range []string{before, during, after} {
-			cases = append(cases, Case{Step: w.step, Fault: fault, When: when + " " + w.at.kind, run: workerKilledAt(w.step, when, w.at.kind)})
+			cases = append(cases, Case{Step: w.step, Fault: fault, When: when + " " + w.at.String(), run: workerKilledAt(w.step, when, w.at)})
 		}
 	}
 	for i := range cases {
@@ -31,14 +31,14 @@ func workersFail() []Case {
 }
 
 // workerKilledAt kills the worker before it gets a request, while it handles the request, or just before it responds.
-func workerKilledAt(step, when, kind string) func(context.Context, *trial) (*Outcome, error) {
+func workerKilledAt(step, when string, at request) func(context.Context, *trial) (*Outcome, error) {
 	return func(ctx context.Context, tr *trial) (*Outcome, error) {
 		if err := tr.runUpTo(ctx, step); err != nil {
 			return nil, err
 		}
 		reached := make(chan struct{}, 1)
 		tr.proxy.Intercept(func(e *Exchange) bool {
-			if e.Kind != kind || e.Nth != 1 {
+			if e.Kind != at.kind || e.Nth != at.nth {
 				return false
 			}
 			defer func() { reached <- struct{}{} }()
@@ -68,12 +68,12 @@ func workerKilledAt(step, when, kind string) func(context.Context, *trial) (*Out
 		case <-reached:
 		case <-p.ended:
 			e, err := p.await()
-			return nil, fmt.Errorf("%s sent no %s, exit %d: %s: %w", step, kind, e.Status, e.stderr, err)
+			return nil, fmt.Errorf("%s sent no %s, exit %d: %s: %w", step, at, e.Status, e.stderr, err)
 		}
 		out := &Outcome{}
 		// No offset has been committed yet, so the records that were copied before the kill may be duplicated.
 		c := &copying{trial: tr}
-		if kind == resume.kind || kind == stop.kind {
+		if at == resume || at == stop {
 			if out.Allowed, err = c.uncommitted(ctx); err != nil {
 				return out, err
 			}
