@@ -3,6 +3,7 @@ package kafkaread
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"math"
 	"runtime"
@@ -11,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -314,7 +316,8 @@ func (s *Stream) retry(c *Cursor, err error, report bool) {
 		Signal(c.caller.wake)
 	}
 	s.mu.Unlock()
-	if report && c.caller == nil {
+	hasOldRoute := patient && errors.Is(err, kerr.FencedLeaderEpoch) // the next lookup finds the new leader
+	if report && c.caller == nil && !hasOldRoute {
 		s.Failed(c.id, err, stop)
 	}
 	if !stop {

@@ -32,6 +32,8 @@ type pass struct {
 	sourceSettings, targetSettings map[string]proof.Topic  // see settings
 	skipped                        []proof.PartitionReport // of the partitions that are not compared
 	copiers                        map[string]copierSign   // of the shared topics
+	// complete has the complete reports of the earlier passes that this one repeats.
+	complete map[offsetmap.TopicPartition]proof.PartitionReport
 
 	// isDoubled says that a partition has new copies and new duplicates, and mayBeDoubled that those are as many as a second copier makes.
 	isDoubled, mayBeDoubled bool
@@ -71,8 +73,9 @@ func (g *goal) repeat(ctx context.Context, s *service.Snapshot, topics []*servic
 	deadline := time.Now().Add(within)
 	var earlier *pass
 	var reports []proof.PartitionReport
+	complete := map[offsetmap.TopicPartition]proof.PartitionReport{}
 	for repeats := 0; ; repeats++ {
-		p := &pass{Snapshot: s, topics: topics, byName: TopicsByName(topics), goal: g, o: o}
+		p := &pass{Snapshot: s, topics: topics, byName: TopicsByName(topics), goal: g, o: o, complete: complete}
 		found, err := p.read(ctx, within)
 		if err != nil && earlier == nil {
 			return nil, err
@@ -88,6 +91,12 @@ func (g *goal) repeat(ctx context.Context, s *service.Snapshot, topics []*servic
 			return p.finish(ctx, found, within)
 		}
 		earlier, reports = p, found
+		for _, r := range found {
+			delete(complete, r.Source)
+			if IsComplete(r) && !r.MustRepeat && !p.isLagging {
+				complete[r.Source] = r
+			}
+		}
 		within = max(time.Until(deadline), QuietPass)
 	}
 }
@@ -274,6 +283,9 @@ func (p *pass) prepare(t *service.Topic, partition int32) []proof.Partition {
 	t.SetPartition(partition, at)
 	if _, isCounted := p.goal.trusted[tp]; !isCounted {
 		p.goal.trusted[tp] = at.Copied
+	}
+	if r, found := p.complete[tp]; found && at.Ledger.VerdictUpTo(service.ValueOf(r.End), p.logsOf(t, partition)) == ledger.Proven {
+		return skip(r) // it only needed the check of its position, and another reading could meet another election
 	}
 	verdict := at.Ledger.VerdictUpTo(end, p.logsOf(t, partition))
 	switch isDamaged := at.Ledger.IsDamaged(); {

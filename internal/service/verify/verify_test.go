@@ -3,6 +3,7 @@ package verify
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -210,6 +211,29 @@ func TestRun_FindsATruncatedTarget(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRun_ProvesACopyWhileLeadersKeepChanging(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		elect := func(end int64) {
+			_, err := fakekafka.ElectUncleanly(w.T.Context(), w.Target.Cluster, w.Target.Client, orders.Topic, 0, end)
+			w.Must(err)
+		}
+		for range 5 { // the copies are in several batches
+			w.Write(w.Source, 0, 2)
+		}
+		electBeforeEachReading := func(p proof.Progress) {
+			if p.Decided == 0 {
+				elect(math.MaxInt64)
+			}
+		}
+		w.wantProven(w.run(Options{Progress: electBeforeEachReading}), 10)
+
+		elect(6)
+		time.Sleep(6 * time.Second) // the clients find the new leader
+		w.Write(w.Source, 0, 8)
+		w.wantFault(w.run(Options{Progress: electBeforeEachReading}), 6, 4)
+	})
 }
 
 func TestRun_ExplainsForeignRecords(t *testing.T) {
