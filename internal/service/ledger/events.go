@@ -184,6 +184,9 @@ func (l Ledger) Repaired(r Repair) Ledger {
 		return s.as(Unknown)
 	})
 	for _, accepted := range r.Accepted {
+		if accepted.isExact() { // count a cleared fault, so that Merge prefers the waiver to the gap that another process finds
+			l = l.change(accepted, becomes(Missing))
+		}
 		l = l.change(accepted, becomes(Accepted, Unknown, Doubtful, Missing))
 	}
 	l.earlier, l.early = 0, 0

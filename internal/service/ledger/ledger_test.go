@@ -109,6 +109,15 @@ func TestTargetTruncated_NeedsAWaiverForEarlierCopies(t *testing.T) {
 	}
 }
 
+func TestMerge_KeepsASkipThatAnotherProcessHasFoundMissing(t *testing.T) {
+	before, skipped := matched(10), []Range{Between(10, 11)}
+	repaired := before.Repaired(Repair{Number: 1, To: Position{Source: 11, Target: 10}, Accepted: skipped})
+	watched := before.Compared(Comparison{Start: before.Position(), To: 12, Missing: skipped})
+	if l := Merge(watched, repaired); l.IsDamaged() || !slices.Equal(l.Ranges(Accepted), skipped) {
+		t.Errorf("got %+v, want the skipped offset accepted", l)
+	}
+}
+
 func TestJSON_KeepsEveryField(t *testing.T) {
 	l := matched(10).Repaired(Repair{Number: 2, To: Position{Source: 9, Target: 10, Epochs: Epochs{0, 0}}})
 	l = l.TargetTruncated(4, 3, 1).Checked(Logs{Epochs: Epochs{1, 2}}).TableCompared(Table{Outdated: 1, First: 2, Stale: 3})
