@@ -153,12 +153,29 @@ func skippedTopics(ctx context.Context, f *flow.Flow, topics []string, byPattern
 	return skipped, nil
 }
 
+// topicEntries returns the entries of a connector's setting topics, with plain dots in place of escaped ones.
+func topicEntries(f *flow.Flow) []string {
+	return collect.SortedUnique(mm2config.SplitList(strings.ReplaceAll(f.Config["topics"], `\.`, ".")))
+}
+
+// missingTopics returns the wanted topics that a connector's config spells out, and that were not found. The flow may be nil.
+func missingTopics(f *flow.Flow, isWanted func(string) bool, found map[string]string) []string {
+	if f == nil {
+		return nil
+	}
+	return slices.DeleteFunc(topicEntries(f), func(topic string) bool {
+		_, isFound := found[topic]
+		isCopied, _ := f.Copies(topic)
+		return isFound || !isCopied || !isWanted(topic) || offsetmap.ValidateTopic(topic) != nil
+	})
+}
+
 // unlistedTopics returns the topics of a connector that a sorted listing lacks. A listing omits topics
 // without the Describe ACL, and a verdict must not silently leave those out. Topics that the connector's
 // config or offsets name are therefore returned unless the brokers say that they do not exist.
 func unlistedTopics(ctx context.Context, f *flow.Flow, topics []string) ([]string, error) {
 	unlisted := map[string]bool{}
-	for _, entry := range mm2config.SplitList(f.Config["topics"]) {
+	for _, entry := range topicEntries(f) {
 		unlisted[entry] = true
 	}
 	stored, _ := f.Stored(ctx) // workers before Kafka 3.5 do not serve offsets

@@ -86,6 +86,9 @@ func (o *Options) Select(ctx context.Context, s Selection) (warnings []string, e
 		if topics, notCopied, err = s.choose(ctx, source, f, chooses); err != nil {
 			return nil, err
 		}
+		if missing := missingTopics(f, chooses, topics); len(missing) > 0 {
+			warnings = append(warnings, "the connector's config lists topics that the source does not have, so their copies are not compared: "+english.Few(missing))
+		}
 	}
 	if f == nil && s.Prefix != "" && s.Pattern != "" {
 		opposite, err := oppositeTopics(ctx, source, target, s.Prefix, collect.SortedKeys(topics))

@@ -3,6 +3,7 @@ package compare_test
 import (
 	"errors"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -73,7 +74,7 @@ func TestSelectFromAConnector(t *testing.T) {
 	defer connect.CloseIdleConnections()
 	from, to := source.broker.ListenAddrs()[0], target.broker.ListenAddrs()[0]
 	_, err = connect.Create(t.Context(), connectrest.CreateRequest{Name: "dr", InitialState: connectrest.StateStopped, Config: connectrest.Config{
-		"connector.class": "org.apache.kafka.connect.mirror.MirrorSourceConnector", "topics": "orders,payments,refunds",
+		"connector.class": "org.apache.kafka.connect.mirror.MirrorSourceConnector", "topics": `orders,payments,refunds\.eu`,
 		"source.cluster.alias": "eu", "source.cluster.bootstrap.servers": from, "target.cluster.bootstrap.servers": to,
 	}})
 	check(t, err)
@@ -93,14 +94,18 @@ func TestSelectFromAConnector(t *testing.T) {
 		named   topics
 		pattern string
 		want    topics
+		further []string // warnings
 	}{
-		{want: topics{"orders": "eu.orders", "payments": "eu.payments"}},
+		{
+			want:    topics{"orders": "eu.orders", "payments": "eu.payments"},
+			further: []string{"the connector's config lists topics that the source does not have, so their copies are not compared: refunds.eu"},
+		},
 		{pattern: "audit|pay.*", want: topics{"payments": "eu.payments"}},
 		{named: topics{"orders": ""}, want: topics{"orders": "eu.orders"}},
 	} {
 		o := compare.Options{Source: source.options, Target: target.options, Topics: c.named}
 		warnings, err := o.Select(t.Context(), compare.Selection{Connector: connector, Pattern: c.pattern})
-		warnsOfStop := len(warnings) == 1 && strings.Contains(warnings[0], "is not running")
+		warnsOfStop := len(warnings) > 0 && strings.Contains(warnings[0], "is not running") && slices.Equal(warnings[1:], c.further)
 		if err != nil || !warnsOfStop || !maps.Equal(o.Topics, c.want) || !o.ReadUncommitted {
 			t.Errorf("%v, %q: got %v, %q, %v and ReadUncommitted %t, want %v uncommitted, and a warning that the connector is stopped", c.named, c.pattern, o.Topics, warnings, err, o.ReadUncommitted, c.want)
 		}
@@ -109,7 +114,7 @@ func TestSelectFromAConnector(t *testing.T) {
 	check(t, err)
 	defer other.Close()
 	o := compare.Options{Source: source.options, Target: []kgo.Opt{kgo.SeedBrokers(other.ListenAddrs()...)}}
-	if warnings, err := o.Select(t.Context(), compare.Selection{Connector: connector}); err != nil || len(warnings) != 2 || !strings.Contains(warnings[0], "workers' cluster") {
+	if warnings, err := o.Select(t.Context(), compare.Selection{Connector: connector}); err != nil || len(warnings) != 3 || !strings.Contains(warnings[0], "workers' cluster") {
 		t.Errorf("another target: got %q and %v, want a warning about the workers' cluster", warnings, err)
 	}
 }
