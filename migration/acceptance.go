@@ -162,6 +162,8 @@ func (m *Migration) AcceptanceList(ctx context.Context, plan *offsetmap.Plan, r 
 		err = errors.Join(fmt.Errorf("%w:%s", ErrNotProven, strings.Join(open, "")), seen.disruptions().Err())
 		if len(seen.problems()) > 0 {
 			err = hint.Next(err, "%s, %s", hint.Step(seen.next.Command), seen.next.Why)
+		} else if next := stepAfterRepair(); seen.isRepaired() {
+			err = hint.Next(err, "%s: %s", hint.Step(next.Command), next.Why)
 		}
 		return list, err
 	})
@@ -286,6 +288,18 @@ func (f acceptanceFacts) problems() judge.Problems {
 		return nil
 	}
 	return f.verdict.Problems
+}
+
+// isRepaired reports whether the plan's proof has failed, and the copy is proven now. No later proof
+// of the plan replaces that one if, for example, its source topic was recreated.
+func (f acceptanceFacts) isRepaired() bool {
+	_, isCompared := f.verified.Get()
+	return f.proof != nil && isFault(f.proof.outcomeErr()) && isCompared && f.verdict.Stage == stage.Proven
+}
+
+func stepAfterRepair() NextStep {
+	return NextStep{[]string{"status"}, "the cutover cannot be signed off with its failed proof, but a later comparison has found no fault " +
+		"that needs a rollback, and the status names what it leaves out"}
 }
 
 func (f acceptanceFacts) disruptions() Disruptions { return disruptionsOf(f.problems()) }

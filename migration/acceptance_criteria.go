@@ -98,7 +98,11 @@ func (p criterion) evaluate(f acceptanceFacts, r AcceptanceRequest) Criterion {
 		return out
 	}
 	out.Next = cmp.Or(j.next, p.next)
-	if next, final := f.proof.Next(); final && !j.hasProblem && slices.Contains([]AcceptanceID{AcceptFirstRecord, AcceptNothingMissing, AcceptRunning}, p.id) {
+	next, final := f.proof.Next()
+	if f.isRepaired() {
+		next = stepAfterRepair()
+	}
+	if final && !j.hasProblem && slices.Contains([]AcceptanceID{AcceptFirstRecord, AcceptNothingMissing, AcceptRunning}, p.id) {
 		out.Next = fmt.Sprintf("`flinkmm2 -f <MIGRATION> %s`: %s", strings.Join(next.Command, " "), next.Why)
 	}
 	return out
