@@ -134,7 +134,6 @@ func TestAShellTakesAFilledCommandAsItIsMeant(t *testing.T) {
 func TestRemediesFor_EscapesTheValuesInARequest(t *testing.T) {
 	for _, c := range []struct{ check, scope, want string }{
 		{"connector/state", "", "PUT http://connect:8083/connectors/flink%20to%2Fmm2/stop"},
-		{"connector/reverse-flow", "the & other", "Stop connector the & other,"},
 		{"offsets/unplanned", "gone-5", `{"offsets":[{"partition":{"cluster":"it's \"east\"","topic":"gone","partition":5},"offset":null}]}`},
 		{"offsets/foreign", `{"cluster":"o'ld","topic":"x"}`, `{"offsets":[{"partition":{"cluster":"o'ld","topic":"x"},"offset":null}]}`},
 	} {

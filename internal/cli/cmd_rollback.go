@@ -505,7 +505,7 @@ func rewrittenPage(w io.Writer, done *workspace.RollbackResult) {
 	}
 	fmt.Fprintf(w, `
 the directory is self-contained, so you can copy it to where Flink can read it
-the job must keep its source's uid and its existing topics, and must read from source
+the job must keep its source's uid and every topic that still exists, and must read from source
 cluster %s: the offsets are only valid there, and a savepoint does not record the cluster
 `, escape.Name(s.SourceID))
 	if len(s.Committables) > 0 {

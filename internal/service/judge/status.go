@@ -109,7 +109,7 @@ func readInService(ctx context.Context, s *service.Snapshot, f *Facts, withLag b
 		f.Behind = s.Progress.Behind
 	}
 	for _, name := range s.Missing() {
-		f.Found.add(TopicMissing, "the source does not list topic %s, which the connector's topics name: remove it there, or create it, or let this login describe it", name)
+		f.Found.add(TopicMissing, "the source does not list topic %s: remove it from topics in the connector's config, or create it, or let this login describe it", name)
 	}
 	found, notes := s.Uncovered(ctx)
 	for _, omission := range found {
@@ -148,6 +148,9 @@ func judgeEnded(s *service.Snapshot, f *Facts, selected []*service.Topic) {
 		}
 	}
 	for _, t := range ended {
+		if t.WasDeleted && !slices.Contains(f.DeletedTopics, t.Name) {
+			f.DeletedTopics = append(f.DeletedTopics, t.Name)
+		}
 		if t.Removed && slices.ContainsFunc(collect.SortedKeys(t.Ends), t.IsPartlyCompared) {
 			f.PartlyCompared = append(f.PartlyCompared, t.Name)
 		}

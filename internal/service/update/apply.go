@@ -271,7 +271,11 @@ func (u *updater) finish(ctx context.Context) error {
 	selected := u.Selected(u.wanted)
 	var idle []*service.Topic
 	for name, t := range r.Topics {
+		if !t.Removed {
+			t.WasDeleted = u.Topic(name, u.wanted).SourceIsGone()
+		}
 		t.Removed = !slices.Contains(selected, name)
+		t.WasDeleted = t.WasDeleted && t.Removed
 		t.LeftBehind = t.LeftBehind && t.Removed
 		t.TargetID = u.Topic(name, u.wanted).WithIDs().TargetID
 		if hasCopiedSince := u.State == statetopic.Running || u.does(Stop); hasCopiedSince && !t.Removed {

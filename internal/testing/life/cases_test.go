@@ -19,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 	"github.com/flinkmm2/flinkmm2/internal/text/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -179,6 +180,38 @@ func TestStatus_NamesARemovedTopicWhoseLastCopiesWereNotCompared(t *testing.T) {
 		l.compareRecords()
 		if why := fmt.Sprint(l.status().Why); !strings.Contains(why, "except as noted") || !strings.Contains(why, "no longer copies payments") {
 			l.t.Errorf("got %s, want a proof that leaves out the last records of payments", why)
+		}
+	})
+}
+
+func TestStatus_NamesADeletedTopicAfterItsRemoval(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		l.compareRecords()
+		l.must(l.source.DeleteTopic("payments"))
+		l.observe("payments")
+		l.must(l.togglePayments())
+		l.compareRecords()
+		if why := fmt.Sprint(l.status().Why); !strings.Contains(why, "except as noted") || !strings.Contains(why, "the source has deleted payments") {
+			l.t.Errorf("got %s, want a proof that leaves out the last records of payments", why)
+		}
+	})
+}
+
+func TestAccept_AdvisesNoRollbackOfARepairedCopy(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		l.noteRecreated("payments")
+		l.must(l.source.DeleteTopic("payments"))
+		l.must(l.source.CreateTopic("payments", partitions, nil))
+		l.observe("payments")
+		l.compareRecords()
+		l.visit()
+		l.wantProven("the recreated topic was repaired")
+		err := l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
+			_, err := w.Accept(ctx, migration.AcceptanceRequest{Between: time.Second})
+			return err
+		})
+		if next := hint.Go.Advice(err).Command; !slices.Equal(next, []string{"status"}) {
+			l.t.Errorf("got the step %q after %v, want status", next, err)
 		}
 	})
 }
