@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -43,6 +44,12 @@ func addedAreCompared(ctx context.Context, env *testEnv) error {
 		return errors.Join(fmt.Errorf("while the target lacks the added records, the proof is %+v", p), err)
 	}
 	if err := env.connect.Resume(ctx, env.connector); err != nil {
+		return err
+	}
+	if err := env.until(ctx, func() (bool, error) { // Connect answers before it has resumed the connector
+		s, err := env.connect.Status(ctx, env.connector)
+		return len(s.Tasks) > 0 && s.Tasks[0].State == connectrest.StateRunning, err
+	}); err != nil {
 		return err
 	}
 	o.Quiet = 0

@@ -169,8 +169,8 @@ func try(program string, args ...string) (string, error) {
 	return strings.TrimSpace(string(out)), err
 }
 
-// patience limits every wait and every command. It exceeds the five minutes that Helm is given.
-const patience = 8 * time.Minute
+// patience limits every wait and every command. It exceeds the ten minutes that Helm is given.
+const patience = 12 * time.Minute
 
 // await polls slowly, because most conditions start kubectl.
 var await = harness.Waiter{Patience: patience, Every: time.Second}.Await

@@ -122,7 +122,11 @@ func (o *operations) loseStateTopic() {
 	_, err = kadm.NewClient(c).DeleteTopic(o.t.Context(), operationsState)
 	must(o.t, err)
 	o.commit("connector: null").want()
-	o.awaitSetting("orders", "tasks.max", before["tasks.max"])
+	await(o.t, "the setting to be reverted", func() bool { return o.connectors()["orders"].Info.Config["tasks.max"] == before["tasks.max"] })
+	// The records are verified again, and the approval of the skipped record was lost with the state topic.
+	o.follow(o.awaitStatus("orders", "1 missing", "is skipped", "--repair"), "update --approve").want("orders/update")
+	o.awaitSettled("orders")
+	o.says(o.status("orders"), "accepted loss: 1 offset")
 	o.requireConfig("orders", before)
 }
 

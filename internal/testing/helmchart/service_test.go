@@ -10,7 +10,7 @@ import (
 // These commands apply the values of the release RELEASE, in the namespace of the kubeconfig.
 const (
 	// helmSync has the options that Flux uses.
-	helmSync = "helm upgrade --install RELEASE ./chart -f values.yaml --wait --wait-for-jobs --rollback-on-failure --timeout 5m"
+	helmSync = "helm upgrade --install RELEASE ./chart -f values.yaml --wait --wait-for-jobs --rollback-on-failure --timeout 10m"
 	// kubectlSync renders the chart and prunes nothing, as Argo CD does.
 	kubectlSync = "helm template RELEASE ./chart -f values.yaml | kubectl apply -f -"
 )

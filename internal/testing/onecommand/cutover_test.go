@@ -99,12 +99,16 @@ func (c jobCase) selectedVersions() []string {
 }
 
 func TestInitAndCutover(t *testing.T) {
-	session := sharedSessions(t)
+	// Each site has its own Flink clusters. Otherwise init would find jobs that read a third Kafka cluster, and ask about them.
+	type site struct {
+		lab.Site
+		session func(testing.TB, string) *flinklab.Session
+	}
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	free := make(chan lab.Site, sideBySide)
+	free := make(chan site, sideBySide)
 	for range sideBySide {
-		free <- lab.StartSite(t, lab.Options{})
+		free <- site{lab.StartSite(t, lab.Options{}), sharedSessions(t)}
 	}
 	for _, c := range slices.Concat(jobCases(), unattendedCases(), aclCases()) {
 		for _, version := range c.selectedVersions() {
@@ -114,9 +118,9 @@ func TestInitAndCutover(t *testing.T) {
 				t.Run(c.name+"/"+version, func(t *testing.T) {
 					on := s
 					if c.secured {
-						on = secured(t, s)
+						on = site{secured(t, s.Site), sharedSessions(t)}
 					}
-					c.do(c.start(newUser(t, on), version, session))
+					c.do(c.start(newUser(t, on.Site), version, on.session))
 				})
 			})
 		}
@@ -126,11 +130,8 @@ func TestInitAndCutover(t *testing.T) {
 // sharedSessions returns a function that starts the session cluster of a version when a case first
 // needs it. The clusters end with t.
 func sharedSessions(t *testing.T) func(testing.TB, string) *flinklab.Session {
-	var mu sync.Mutex
 	sessions := map[string]*flinklab.Session{}
 	return func(caller testing.TB, version string) *flinklab.Session {
-		mu.Lock()
-		defer mu.Unlock()
 		if sessions[version] == nil {
 			sessions[version] = flinklab.StartSession(outliving{caller, t}, version)
 		}
