@@ -83,6 +83,7 @@ func released(config map[string]string) map[string]string {
 
 func TestCutoverCrashAndRollbackOfABusyJob(t *testing.T) {
 	j := startBusyJob(t, offsetmap.SinkAtLeastOnce, busyRate)
+	await(t, "twenty seconds of a steady load", func() bool { return j.writer.onTime.Load() > 20*busyRate })
 	draft := j.run(t, 0, j.dir, "cutover", "--dry-run")
 	find(t, `receive about [45]\d000 records a second`, draft)
 	began := time.Now()
@@ -90,7 +91,7 @@ func TestCutoverCrashAndRollbackOfABusyJob(t *testing.T) {
 	wantNoWarning(t, draft+done)
 	find(t, `has caught up|will catch up`, done)
 	j.awaitCaughtUp(t)
-	t.Logf("the lag is %s, %s after the approval", j.target.lag(t, busyTopic), time.Since(began))
+	t.Logf("the copy has caught up %s after the approval", time.Since(began))
 	wantNoWarning(t, j.run(t, 0, j.dir, "cutover", "--approve", find(t, digest, draft), "--by", "li"))
 
 	j.worker.Kill(t)

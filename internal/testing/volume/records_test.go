@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -140,6 +141,8 @@ type writer struct {
 	written []int // by partition
 	// hot puts 99 of 100 records into partition 0.
 	hot bool
+	// onTime counts the records of a steady load since it was last half a second late. It writes faster until it has caught up.
+	onTime atomic.Int64
 }
 
 func (c *cluster) writer(t testing.TB, topic string, partitions int) *writer {
@@ -174,6 +177,11 @@ func (w *writer) start(t testing.TB, perSecond int) (stop func()) {
 	writing.Go(func() {
 		for began, written := time.Now(), 0; ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
 			due := int(time.Since(began).Seconds() * float64(perSecond))
+			if due-written > perSecond/2 {
+				w.onTime.Store(0)
+			} else {
+				w.onTime.Add(int64(due - written))
+			}
 			w.write(t, due-written)
 			written = due
 		}
