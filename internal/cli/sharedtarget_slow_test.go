@@ -58,7 +58,7 @@ func (h salesHub) repeat(do func() error) (stop func()) {
 	var running sync.WaitGroup
 	running.Go(func() {
 		for ctxtime.Sleep(ctx, 50*time.Millisecond) == nil {
-			if err := do(); err != nil && ctx.Err() == nil {
+			if err := do(); err != nil && h.t.Context().Err() == nil {
 				h.t.Error(err)
 			}
 		}
