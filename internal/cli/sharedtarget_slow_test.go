@@ -77,6 +77,7 @@ type salesProducer struct {
 	cluster *kfake.Cluster
 	client  *kgo.Client
 	written int
+	age     time.Duration // of the records that it writes
 	stop    func()
 }
 
@@ -84,7 +85,8 @@ func (p *salesProducer) write(ctx context.Context, n int) error {
 	var records []*kgo.Record
 	for range n {
 		for partition := range int32(settest.Partitions) {
-			records = append(records, &kgo.Record{Topic: "sales", Partition: partition, Value: fmt.Appendf(nil, "%s %d-%d", p.name, partition, p.written)})
+			value := fmt.Appendf(nil, "%s %d-%d", p.name, partition, p.written)
+			records = append(records, &kgo.Record{Topic: "sales", Partition: partition, Value: value, Timestamp: time.Now().Add(-p.age)})
 		}
 		p.written++
 	}
@@ -92,11 +94,13 @@ func (p *salesProducer) write(ctx context.Context, n int) error {
 }
 
 // addRegion starts a source cluster that has n records in each partition, and keeps getting more.
+// The first records are a minute old, because init looks for other producers only in the newer half of the sampled period.
 func (h salesHub) addRegion(name string, n int) *salesProducer {
-	p := &salesProducer{name: name, cluster: h.Kafka(name)}
+	p := &salesProducer{name: name, cluster: h.Kafka(name), age: time.Minute}
 	h.CreateTopic(p.cluster, "sales")
 	p.client = h.client(p.cluster)
 	h.must(p.write(h.t.Context(), n))
+	p.age = 0
 	p.stop = h.repeat(func() error { return p.write(h.t.Context(), 1) })
 	return p
 }
