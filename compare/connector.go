@@ -155,7 +155,7 @@ func skippedTopics(ctx context.Context, f *flow.Flow, topics []string, byPattern
 
 // topicEntries returns the entries of a connector's setting topics, with plain dots in place of escaped ones.
 func topicEntries(f *flow.Flow) []string {
-	return collect.SortedUnique(mm2config.SplitList(strings.ReplaceAll(f.Config["topics"], `\.`, ".")))
+	return collect.SortedUnique(mm2config.SplitList(mm2config.UnescapeDots(f.Config["topics"])))
 }
 
 // missingTopics returns the wanted topics that a connector's config spells out, and that were not found. The flow may be nil.

@@ -7,8 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/advice"
 	"github.com/flinkmm2/flinkmm2/compare"
@@ -116,6 +118,12 @@ func TestSelectFromAConnector(t *testing.T) {
 	o := compare.Options{Source: source.options, Target: []kgo.Opt{kgo.SeedBrokers(other.ListenAddrs()...)}}
 	if warnings, err := o.Select(t.Context(), compare.Selection{Connector: connector}); err != nil || len(warnings) != 3 || !strings.Contains(warnings[0], "workers' cluster") {
 		t.Errorf("another target: got %q and %v, want a warning about the workers' cluster", warnings, err)
+	}
+
+	source.broker.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Metadata}, Topic: "refunds.eu", Err: kerr.TopicAuthorizationFailed, Count: -1})
+	o = compare.Options{Source: source.options, Target: target.options}
+	if _, err := o.Select(t.Context(), compare.Selection{Connector: connector}); err != nil || o.Topics["refunds.eu"] == "" {
+		t.Errorf("a hidden topic: got %v and %v, want refunds.eu among the topics", o.Topics, err)
 	}
 }
 

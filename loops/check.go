@@ -8,6 +8,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flow"
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/files/userfile"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/text/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -122,7 +123,7 @@ func Check(ctx context.Context, s flow.Set) []offsetmap.Finding {
 func named(s flow.Set) (nodes []node) {
 	for _, f := range s.Flows {
 		for entry := range strings.FieldsFuncSeq(f.Config["topics"], func(r rune) bool { return r == ',' || r == '|' }) {
-			if topic := strings.ReplaceAll(userfile.Trim(entry), `\.`, "."); offsetmap.ValidateTopic(topic) == nil {
+			if topic := mm2config.UnescapeDots(userfile.Trim(entry)); offsetmap.ValidateTopic(topic) == nil {
 				nodes = append(nodes, node{f.Source.ID, topic})
 			}
 		}

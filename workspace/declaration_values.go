@@ -84,7 +84,7 @@ func (d *Declaration) valuesFor(known statetopic.Discovered) []byte {
 
 // plainNames returns the topics of a config's list, or nil if a list of names would not give the same text.
 func plainNames(list string) []string {
-	names := mm2config.SplitList(strings.ReplaceAll(list, `\.`, "."))
+	names := mm2config.SplitList(mm2config.UnescapeDots(list))
 	found, prefixes := mm2config.NamesAndPrefixes(list)
 	entries, _ := mm2config.TopicEntries("", names) // there is no pattern to fail
 	if len(names) == 0 || len(prefixes) > 0 || !slices.Equal(found, slices.Sorted(slices.Values(names))) || strings.Join(entries, ",") != list {

@@ -6,9 +6,12 @@ import (
 	"strings"
 )
 
+// UnescapeDots turns the regexes that spell out topics into their names, in an entry or in a whole list.
+func UnescapeDots(regexes string) string { return strings.ReplaceAll(regexes, `\.`, ".") }
+
 // isTopicName reports whether an entry is a topic's name. A bare dot is taken as a dot.
 func isTopicName(entry string) bool {
-	return IsPlainName(strings.ReplaceAll(strings.ReplaceAll(entry, `\.`, "."), ".", "_"))
+	return IsPlainName(strings.ReplaceAll(UnescapeDots(entry), ".", "_"))
 }
 
 // Readable returns a list of regexes without the backslashes in the entries that are just a topic's name.
@@ -16,7 +19,7 @@ func Readable(list string) string {
 	entries := SplitList(list)
 	for i, entry := range entries {
 		if isTopicName(entry) {
-			entries[i] = strings.ReplaceAll(entry, `\.`, ".")
+			entries[i] = UnescapeDots(entry)
 		}
 	}
 	return strings.Join(entries, ",")
@@ -35,7 +38,7 @@ func (s Settings) Patterns() []string {
 func NamesAndPrefixes(value string) (names, prefixes []string) {
 	for _, entry := range SplitList(value) {
 		if isTopicName(entry) {
-			names = append(names, strings.ReplaceAll(entry, `\.`, "."))
+			names = append(names, UnescapeDots(entry))
 			continue
 		}
 		beginnings := []beginning{{}}

@@ -252,7 +252,7 @@ func (s *Snapshot) Missing() []string {
 	return collect.Without(sel.Names, func(name string) bool {
 		_, exists := s.SourceCluster.Topics[name]
 		_, wasCopied := s.Record.Topics[name]
-		isEntry := slices.Contains(mm2config.SplitList(strings.ReplaceAll(config["topics"], `\.`, ".")), name) // a pattern need not have all its matches
+		isEntry := slices.Contains(mm2config.SplitList(mm2config.UnescapeDots(config["topics"])), name) // a pattern need not have all its matches
 		return exists || s.hidden[name] || !sel.Copies(name) || !wasCopied && !isEntry
 	})
 }

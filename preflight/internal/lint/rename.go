@@ -86,7 +86,7 @@ func checkRename(s mm2config.Settings, plain mm2config.Policy, rename map[string
 	selected, errList := mm2config.CompileJavaList(topics)
 	sourceOf := map[string]string{}
 	for _, entry := range mm2config.SplitList(topics) {
-		topic := strings.ReplaceAll(entry, `\.`, ".")
+		topic := mm2config.UnescapeDots(entry)
 		if _, renamed := rename[topic]; !renamed && offsetmap.ValidateTopic(topic) == nil {
 			sourceOf[plain.Target(topic)] = topic
 		}
