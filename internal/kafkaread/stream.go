@@ -38,6 +38,7 @@ type Streaming struct {
 	Taker func() func(id int, p *Piece)
 	// Failed is told why a partition could not be read. The Stream tries again, unless it has
 	// stopped the cursor: after an offset out of range, or an error that will not clear.
+	// An old leader epoch is reported only if it outlasts the wait for a new leader.
 	Failed func(id int, err error, stopped bool)
 	// Aborted, if set, is told each time that a partition is found to have an aborted transaction.
 	// Under read_committed, record is the offset of one of its records. Otherwise it is -1.
