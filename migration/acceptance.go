@@ -298,8 +298,7 @@ func (f acceptanceFacts) isRepaired() bool {
 }
 
 func stepAfterRepair() NextStep {
-	return NextStep{[]string{"status"}, "the cutover cannot be signed off with its failed proof, but a later comparison has found no fault " +
-		"that needs a rollback, and the status names what it leaves out"}
+	return NextStep{[]string{"status"}, "the copy has been repaired and needs no rollback, but a cutover whose proof has failed cannot be signed off"}
 }
 
 func (f acceptanceFacts) disruptions() Disruptions { return disruptionsOf(f.problems()) }

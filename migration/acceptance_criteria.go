@@ -100,6 +100,7 @@ func (p criterion) evaluate(f acceptanceFacts, r AcceptanceRequest) Criterion {
 	out.Next = cmp.Or(j.next, p.next)
 	next, final := f.proof.Next()
 	if f.isRepaired() {
+		out.Next = strings.TrimSuffix(out.Next, orRollBack)
 		next = stepAfterRepair()
 	}
 	if final && !j.hasProblem && slices.Contains([]AcceptanceID{AcceptFirstRecord, AcceptNothingMissing, AcceptRunning}, p.id) {
@@ -108,24 +109,23 @@ func (p criterion) evaluate(f acceptanceFacts, r AcceptanceRequest) Criterion {
 	return out
 }
 
+const orRollBack = "; otherwise roll back: `flinkmm2 -f <MIGRATION> rollback`"
+
 func criteria() []criterion {
-	const (
-		watch = "Compare again until everything is proven: `flinkmm2 -f <MIGRATION> watch --until caught-up`"
-		back  = "; otherwise roll back: `flinkmm2 -f <MIGRATION> rollback`"
-	)
+	const watch = "Compare again until everything is proven: `flinkmm2 -f <MIGRATION> watch --until caught-up`"
 	return []criterion{
 		{
 			AcceptImported, "The offset of every planned partition was written to Connect and read back",
-			"Start the plan, or find out who has changed the connector's offsets, which GET <WORKER>/connectors/<CONNECTOR>/offsets shows" + back, checkOffsetsImported,
+			"Start the plan, or find out who has changed the connector's offsets, which GET <WORKER>/connectors/<CONNECTOR>/offsets shows" + orRollBack, checkOffsetsImported,
 		},
 		{
 			AcceptFirstRecord, "MirrorMaker 2 reads each partition from the cutover offset, or from the first visible record after it",
 			watch + ". If a partition receives no records, attest this criterion", checkFirstRecord,
 		},
-		{AcceptNothingMissing, "No record after the cutover offset is missing", watch + back, checkNothingMissing},
+		{AcceptNothingMissing, "No record after the cutover offset is missing", watch + orRollBack, checkNothingMissing},
 		{
 			AcceptRunning, "The connector and its tasks are RUNNING, the source offsets advance, and the lag reaches zero",
-			"Read the worker's log, and run `flinkmm2 -f <MIGRATION> status`. Compare again: `flinkmm2 -f <MIGRATION> watch --until caught-up`" + back, checkRunning,
+			"Read the worker's log, and run `flinkmm2 -f <MIGRATION> status`. Compare again: `flinkmm2 -f <MIGRATION> watch --until caught-up`" + orRollBack, checkRunning,
 		},
 		{AcceptOneWriter, "The connector is the only producer on the target: the old job does not run again", watch, checkOneWriter},
 		{
