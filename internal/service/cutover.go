@@ -118,7 +118,7 @@ func withOrigin(stored, known statetopic.Record) statetopic.Record {
 	for name, topic := range known.Topics {
 		if adopted := stored.Topics[name]; adopted.Adopted && adopted.Start == nil && !topic.Adopted {
 			topic.Removed, topic.Ends, topic.TargetID = adopted.Removed, adopted.Ends, adopted.TargetID
-			topic.WasDeleted = adopted.WasDeleted
+			topic.ExistedAtRemoval = adopted.ExistedAtRemoval
 			stored.Topics[name] = topic
 		}
 	}

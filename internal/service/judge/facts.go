@@ -29,7 +29,7 @@ type Facts struct {
 	JobEndedAt time.Time
 	// LostInEndedTopics counts the missing records of deleted and removed topics, as far as waivers accept their loss.
 	LostInEndedTopics int64
-	// DeletedTopics has the topics that the source has deleted while the connector selected them. Their last records may not have been compared.
+	// DeletedTopics has the topics that the source may have deleted while the connector selected them. Their last records may not have been compared.
 	DeletedTopics []string
 	// PartlyCompared has the removed topics of which the connector has read records that were never compared.
 	PartlyCompared []string

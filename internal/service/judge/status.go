@@ -139,16 +139,13 @@ func readInService(ctx context.Context, s *service.Snapshot, f *Facts, withLag b
 // judgeEnded adds a problem for each gap of a topic whose copy has ended, until a waiver accepts it.
 func judgeEnded(s *service.Snapshot, f *Facts, selected []*service.Topic) {
 	ended := collect.Without(selected, func(t *service.Topic) bool { return !t.IsDeleted() })
-	for _, t := range ended {
-		f.DeletedTopics = append(f.DeletedTopics, t.Name)
-	}
 	for name, recorded := range collect.InOrder(s.Record.Topics) {
 		if recorded.Removed && !recorded.LeftBehind && !slices.ContainsFunc(selected, func(t *service.Topic) bool { return t.Name == name }) {
 			ended = append(ended, s.Topic(name, s.Effective()))
 		}
 	}
 	for _, t := range ended {
-		if t.WasDeleted && !slices.Contains(f.DeletedTopics, t.Name) {
+		if mayBeGone := t.SourceTopic.Name == "" || t.SourceWasRecreated(); mayBeGone && !t.ExistedAtRemoval {
 			f.DeletedTopics = append(f.DeletedTopics, t.Name)
 		}
 		if t.Removed && slices.ContainsFunc(collect.SortedKeys(t.Ends), t.IsPartlyCompared) {

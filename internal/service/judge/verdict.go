@@ -281,7 +281,7 @@ func (j *judgement) addVerified() {
 		j.say("waivers have accepted the loss of up to %s in topics that were deleted or removed", english.Count(j.LostInEndedTopics, "record"))
 	}
 	if len(j.DeletedTopics) > 0 && !j.Unverified {
-		j.say("the source has deleted %s, so any records that arrived there after the last comparison are not verified", english.Few(j.DeletedTopics))
+		j.say("the source has deleted or hidden %s, so any records that arrived there after the last comparison are not verified", english.Few(j.DeletedTopics))
 	}
 	if len(j.PartlyCompared) > 0 && !j.Unverified {
 		j.say("the connector no longer copies %s, and some of the records that it had copied were never compared", english.Few(j.PartlyCompared))

@@ -119,8 +119,8 @@ type Topic struct {
 	Adopted bool `json:"adopted,omitempty"`
 	// Removed says that the connector no longer selects the topic. Connect still has its offsets.
 	Removed bool `json:"removed,omitempty"`
-	// WasDeleted says that the source had deleted the topic before an update removed it from the connector, so its last records may have no copy.
-	WasDeleted bool `json:"wasDeleted,omitempty"`
+	// ExistedAtRemoval says that the source had not deleted the topic when an update removed it from the connector.
+	ExistedAtRemoval bool `json:"existedAtRemoval,omitempty"`
 	// LeftBehind says that an update has added the topic, so that a rollback has not returned it to the old job.
 	LeftBehind bool `json:"leftBehind,omitempty"`
 	// Shared allows other producers on the target. LatestValues allows a compacted target.

@@ -272,10 +272,10 @@ func (u *updater) finish(ctx context.Context) error {
 	var idle []*service.Topic
 	for name, t := range r.Topics {
 		if !t.Removed {
-			t.WasDeleted = u.Topic(name, u.wanted).SourceIsGone()
+			t.ExistedAtRemoval = !u.Topic(name, u.wanted).SourceIsGone()
 		}
 		t.Removed = !slices.Contains(selected, name)
-		t.WasDeleted = t.WasDeleted && t.Removed
+		t.ExistedAtRemoval = t.ExistedAtRemoval && t.Removed
 		t.LeftBehind = t.LeftBehind && t.Removed
 		t.TargetID = u.Topic(name, u.wanted).WithIDs().TargetID
 		if hasCopiedSince := u.State == statetopic.Running || u.does(Stop); hasCopiedSince && !t.Removed {

@@ -146,7 +146,7 @@ func TestStatus_NamesADeletedTopicOfAPattern(t *testing.T) {
 		if cell := tables.LastProof(l.status()); !strings.Contains(cell, "without the last records of payments") {
 			l.t.Errorf("a directory shows %q, want the deleted topic", cell)
 		}
-		if why := fmt.Sprint(l.status().Why); !strings.Contains(why, "except as noted") || !strings.Contains(why, "has deleted payments") {
+		if why := fmt.Sprint(l.status().Why); !strings.Contains(why, "except as noted") || !strings.Contains(why, "has deleted or hidden payments") {
 			l.t.Errorf("got %s, want a proof that leaves out the last records of payments", why)
 		}
 	}
@@ -191,8 +191,21 @@ func TestStatus_NamesADeletedTopicAfterItsRemoval(t *testing.T) {
 		l.observe("payments")
 		l.must(l.togglePayments())
 		l.compareRecords()
-		if why := fmt.Sprint(l.status().Why); !strings.Contains(why, "except as noted") || !strings.Contains(why, "the source has deleted payments") {
+		if why := fmt.Sprint(l.status().Why); !strings.Contains(why, "except as noted") || !strings.Contains(why, "the source has deleted or hidden payments") {
 			l.t.Errorf("got %s, want a proof that leaves out the last records of payments", why)
+		}
+	})
+}
+
+func TestStatus_IgnoresADeletionAfterTheRemoval(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		l.compareRecords()
+		l.must(l.togglePayments())
+		l.must(l.source.DeleteTopic("payments"))
+		l.observe("payments")
+		l.compareRecords()
+		if why := fmt.Sprint(l.wantProven("a removed topic was deleted").Why); strings.Contains(why, "payments") {
+			l.t.Errorf("got %s, want no note about payments", why)
 		}
 	})
 }
@@ -207,7 +220,10 @@ func TestAccept_AdvisesNoRollbackOfARepairedCopy(t *testing.T) {
 		l.visit()
 		l.wantProven("the recreated topic was repaired")
 		err := l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
-			_, err := w.Accept(ctx, migration.AcceptanceRequest{Between: time.Second})
+			list, err := w.Accept(ctx, migration.AcceptanceRequest{Between: time.Second})
+			if text := fmt.Sprint(list); !strings.Contains(text, "signed off") || strings.Contains(text, "roll back") {
+				l.t.Errorf("got %s, want criteria that advise no rollback", text)
+			}
 			return err
 		})
 		if next := hint.Go.Advice(err).Command; !slices.Equal(next, []string{"status"}) {
