@@ -132,6 +132,9 @@ func (t *Topic) SourceWasRecreated() bool {
 // SourceIsGone reports whether the source topic that was copied has been deleted, even if another one has its name now.
 func (t *Topic) SourceIsGone() bool { return t.IsDeleted() || t.SourceWasRecreated() }
 
+// SourceExists reports whether the source lists the topic that was copied. It is false for a hidden topic.
+func (t *Topic) SourceExists() bool { return t.SourceTopic.Name != "" && !t.SourceWasRecreated() }
+
 // TargetWasReplaced reports whether the recorded target topic was deleted or recreated.
 func (t *Topic) TargetWasReplaced() bool {
 	recreated := t.TargetTopic.ID != NoID && t.TargetTopic.ID != t.TargetID

@@ -145,7 +145,7 @@ func judgeEnded(s *service.Snapshot, f *Facts, selected []*service.Topic) {
 		}
 	}
 	for _, t := range ended {
-		if mayBeGone := t.SourceTopic.Name == "" || t.SourceWasRecreated(); mayBeGone && !t.ExistedAtRemoval {
+		if wasRemovedFirst := t.ExistedAtRemoval && !slices.Contains(selected, t); !t.SourceExists() && !wasRemovedFirst {
 			f.DeletedTopics = append(f.DeletedTopics, t.Name)
 		}
 		if t.Removed && slices.ContainsFunc(collect.SortedKeys(t.Ends), t.IsPartlyCompared) {

@@ -119,7 +119,7 @@ type Topic struct {
 	Adopted bool `json:"adopted,omitempty"`
 	// Removed says that the connector no longer selects the topic. Connect still has its offsets.
 	Removed bool `json:"removed,omitempty"`
-	// ExistedAtRemoval says that the source had not deleted the topic when an update removed it from the connector.
+	// ExistedAtRemoval says that the source still listed the topic when an update removed it from the connector.
 	ExistedAtRemoval bool `json:"existedAtRemoval,omitempty"`
 	// LeftBehind says that an update has added the topic, so that a rollback has not returned it to the old job.
 	LeftBehind bool `json:"leftBehind,omitempty"`

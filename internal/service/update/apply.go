@@ -272,7 +272,7 @@ func (u *updater) finish(ctx context.Context) error {
 	var idle []*service.Topic
 	for name, t := range r.Topics {
 		if !t.Removed {
-			t.ExistedAtRemoval = !u.Topic(name, u.wanted).SourceIsGone()
+			t.ExistedAtRemoval = u.Topic(name, u.wanted).SourceExists()
 		}
 		t.Removed = !slices.Contains(selected, name)
 		t.ExistedAtRemoval = t.ExistedAtRemoval && t.Removed

@@ -194,6 +194,11 @@ func TestStatus_NamesADeletedTopicAfterItsRemoval(t *testing.T) {
 		if why := fmt.Sprint(l.status().Why); !strings.Contains(why, "except as noted") || !strings.Contains(why, "the source has deleted or hidden payments") {
 			l.t.Errorf("got %s, want a proof that leaves out the last records of payments", why)
 		}
+		l.deny("payments")
+		l.hidden = nil // only a hidden topic that the connector selects must fail the status
+		if why := fmt.Sprint(l.status().Why); !strings.Contains(why, "hidden payments") {
+			l.t.Errorf("got %s, want the same note without the ACLs on payments", why)
+		}
 	})
 }
 
