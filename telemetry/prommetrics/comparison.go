@@ -49,12 +49,12 @@ func NewComparison(now func() time.Time) *Comparison {
 	}
 }
 
-// Running records the totals of a running comparison.
+// Running records the totals of a running comparison. Only a report changes the counts of faults.
 func (m *Comparison) Running(p compare.Progress) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	set(m.decided, p.Decided)
-	m.total(p.Counts)
+	m.setRunning(comparedRecords(p.Counts))
 }
 
 // Report records a final report, or the report of one round.
@@ -62,7 +62,7 @@ func (m *Comparison) Report(r *compare.Report) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.scraped = false
-	m.total(r.Counts)
+	m.setRecords(comparedRecords(r.Counts))
 	set(m.lastProof, m.now().Unix())
 	m.partitions.Reset()
 	for _, p := range r.Partitions {
@@ -70,12 +70,26 @@ func (m *Comparison) Report(r *compare.Report) {
 	}
 }
 
-// total uses the states of the watch command, so that the same alerts work for both commands.
-func (m *Comparison) total(c compare.Counts) {
-	for state, n := range map[string]int64{
+// comparedRecords uses the states of the watch command, so that the same alerts work for both commands.
+func comparedRecords(c compare.Counts) map[string]int64 {
+	return map[string]int64{
 		"readable": c.Records, "copied": c.Copied, "missing": c.Missing, "altered": c.Altered, "out-of-order": c.Reordered,
 		"pending": c.Pending, "unprovable": c.Unprovable, "repeated": c.Duplicates, "foreign": c.Extra,
-	} {
+	}
+}
+
+// faultStates raise an alert. Such a count is certain only once its partition is decided, because the copies of a repair may follow.
+var faultStates = []string{"missing", "altered", "out-of-order", "early"}
+
+func (m *Comparison) setRunning(byState map[string]int64) {
+	for _, state := range faultStates {
+		delete(byState, state)
+	}
+	m.setRecords(byState)
+}
+
+func (m *Comparison) setRecords(byState map[string]int64) {
+	for state, n := range byState {
 		set(m.records, n, state)
 	}
 }

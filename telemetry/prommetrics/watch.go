@@ -73,20 +73,33 @@ func NewWatch(now func() time.Time) *Watch {
 	return m
 }
 
-// Progress records the totals of a running comparison.
+// Progress records the totals of a running comparison. Only a proof changes the counts of faults.
 func (m *Watch) Progress(p migration.WatchProgress) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	set(m.plan, p.Partitions)
 	set(m.decided, p.Decided)
-	m.count(p.ProofCounts)
+	m.setRunning(watchedRecords(p.ProofCounts))
 }
 
-func (m *Watch) count(c migration.ProofCounts) {
-	set(m.records, c.Records, "readable")
-	for state, n := range series.Records(c) {
-		set(m.records, n, state)
+func watchedRecords(c migration.ProofCounts) map[string]int64 {
+	byState := series.Records(c)
+	byState["readable"] = c.Records
+	return byState
+}
+
+// certainCounts returns the counts of a proof without the faults of its pending partitions. Their missing and altered records count as pending.
+func certainCounts(p *migration.Proof) migration.ProofCounts {
+	c := p.ProofCounts
+	for _, one := range p.Partitions {
+		if one.Outcome == "pending" {
+			c.Pending += one.Missing + one.Altered
+			c.Missing -= one.Missing
+			c.Altered -= one.Altered
+			c.OutOfOrder -= one.OutOfOrder
+		}
 	}
+	return c
 }
 
 // Proof records a final proof, or the proof of one round.
@@ -94,7 +107,7 @@ func (m *Watch) Proof(p *migration.Proof) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.scraped = false
-	m.count(p.ProofCounts)
+	m.setRecords(watchedRecords(certainCounts(p)))
 	if p.Bearable != nil {
 		set(m.maxDuplicates, p.Bearable.MaxDuplicates)
 	}

@@ -61,6 +61,29 @@ func TestPartitionsAboveTheBoundAreAddedUpByTopic(t *testing.T) {
 	}
 }
 
+func TestOnlyADecidedPartitionChangesTheCountsOfFaults(t *testing.T) {
+	t.Parallel()
+	m := NewWatch(time.Now)
+	m.Proof(&migration.Proof{
+		ProofCounts: migration.ProofCounts{Missing: 51, Altered: 2, OutOfOrder: 3},
+		Partitions: []migration.PartitionProof{
+			{Outcome: "failed", ProofCounts: migration.ProofCounts{Missing: 1}},
+			{Outcome: "pending", ProofCounts: migration.ProofCounts{Missing: 50, Altered: 2, OutOfOrder: 3}},
+		},
+	})
+	want := func(byState map[string]float64) {
+		t.Helper()
+		for state, n := range byState {
+			if got := testutil.ToFloat64(m.records.WithLabelValues(state)); got != n {
+				t.Errorf("%v records are %s, want %v", got, state, n)
+			}
+		}
+	}
+	want(map[string]float64{"missing": 1, "altered": 0, "out-of-order": 0, "pending": 52})
+	m.Progress(migration.WatchProgress{ProofCounts: migration.ProofCounts{Copied: 9, Altered: 4}})
+	want(map[string]float64{"missing": 1, "altered": 0, "copied": 9})
+}
+
 func TestDisruptedIsOneOnlyWhileTheLastProofHasTheCause(t *testing.T) {
 	t.Parallel()
 	m := NewWatch(time.Now)
