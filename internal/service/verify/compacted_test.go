@@ -77,8 +77,7 @@ func TestRun_TakesCopiesOfRemovedRecordsForNeitherDuplicatesNorForeign(t *testin
 				w.Source.Compact()
 				wantExact("after a cleaning")
 
-				w.Must(w.Connect.Pause(w.T.Context(), virtual.Connector))
-				time.Sleep(time.Second)
+				w.pause()
 				w.update(updates)
 				w.Source.Compact()
 				w.Must(w.Connect.Resume(w.T.Context(), virtual.Connector))

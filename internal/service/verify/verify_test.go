@@ -124,8 +124,7 @@ func TestRun_KeepsAGapOfADeletedTopicUntilAWaiverAcceptsIt(t *testing.T) {
 func TestRun_FailsIfTheTopicOfPendingRecordsIsDeleted(t *testing.T) {
 	inWorld(t, nil, func(w *world) {
 		w.Write(w.Source, 0, 10)
-		w.Must(w.Connect.Pause(w.T.Context(), virtual.Connector))
-		time.Sleep(time.Second)
+		w.pause()
 		w.Write(w.Source, 0, 3)
 		if v := w.run(Options{}); v.Outcome != proof.NotProven {
 			w.T.Fatalf("got %s, want pending records", v.Outcome)

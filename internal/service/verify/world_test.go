@@ -29,6 +29,12 @@ func inWorld(t *testing.T, settings map[string]string, test func(*world)) {
 	})
 }
 
+// pause pauses the connector. Its task still copies what its current poll returns, and a poll lasts for a second.
+func (w *world) pause() {
+	w.Must(w.Connect.Pause(w.T.Context(), virtual.Connector))
+	time.Sleep(2 * time.Second)
+}
+
 func access(c virtual.Cluster) service.Cluster {
 	return service.Cluster{Admin: kadm.NewClient(c.Client), Options: c.Options, Client: c.Client}
 }

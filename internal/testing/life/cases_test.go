@@ -237,6 +237,12 @@ func TestAccept_AdvisesNoRollbackOfARepairedCopy(t *testing.T) {
 	})
 }
 
+// pause pauses the connector. A task still copies what its current poll returns, and a poll lasts for a second.
+func (l *life) pause() {
+	l.must(l.connect.Pause(l.ctx, connector))
+	time.Sleep(2 * time.Second)
+}
+
 // togglePayments removes that topic from the connector, or adds it.
 func (l *life) togglePayments() error {
 	c := l.files()
@@ -288,8 +294,7 @@ func TestRepair_BeginsAtATruncationBeforeTheAdoption(t *testing.T) {
 				l.write("orders", sinceAdoption)
 				l.compareRecords()
 
-				l.must(l.connect.Pause(l.ctx, connector))
-				time.Sleep(time.Second)
+				l.pause()
 				l.truncateOrders()
 			})
 		})
@@ -325,8 +330,7 @@ func TestStatus_FindsATruncationAfterAnAdoptionWithoutComparisons(t *testing.T) 
 	withEvents(t, newCopySeed, func(l *life) {
 		l.edit(`  state: running\n`, "  state: running\n  verify: false\n")
 		l.adoptAgain()
-		l.must(l.connect.Pause(l.ctx, connector))
-		time.Sleep(time.Second)
+		l.pause()
 		l.truncateOrders()
 		l.edit(`  verify: false\n`, "")
 	})
@@ -337,8 +341,7 @@ func TestRepair_NamesTheRecordsThatExpiredAfterATruncation(t *testing.T) {
 		l.write("orders", 20)
 		time.Sleep(2 * time.Minute) // the worker commits its offsets
 		l.compareRecords()
-		l.must(l.connect.Pause(l.ctx, connector))
-		time.Sleep(time.Second)
+		l.pause()
 		l.truncateOrders()
 		l.must(l.source.DeleteRecords("orders", 0, l.endsAtStart["sourceorders-0"]+10))
 		l.observe("orders")
@@ -478,8 +481,7 @@ func TestStatus_FindsATruncationBelowAStartBeforeAnyComparison(t *testing.T) {
 	for _, seed := range []uint64{newCopySeed, cutoverSeed} {
 		synctest.Test(t, func(t *testing.T) {
 			live(t, seed, func(l *life) {
-				l.must(l.connect.Pause(l.ctx, connector))
-				time.Sleep(time.Second)
+				l.pause()
 				l.endsAtStart["sourceorders-0"] -= 10
 				l.truncateOrders()
 				if why := fmt.Sprint(l.status().Why); !strings.Contains(why, "the source was truncated") {
