@@ -143,7 +143,9 @@ func versionRemedy(f offsetmap.Finding) string {
 
 const hiddenGroupsRemedy = `Allow this user to describe the group "*" on the target, as {run:acls} shows. With a waiver, only the visible groups are awaited.`
 
-const secondCopierRemedy = "Find the other job or replicator that copies this topic. Once it has stopped, and the source has a new record, check again. " +
+const secondCopierRemedy = "Find the other job or replicator that copies this topic. " +
+	"If it runs beside the job that you are replacing, stop it, and check again when your job has copied a new record. " +
+	"If a new copy is to replace it, use a cutover instead, because a new copy cannot continue where the other one stops. " +
 	"A waiver accepts the duplicates. Before a cutover, they must be 15 minutes old for that."
 
 const producerSizeRemedy = `Set "<SCOPE>" in the connector's config to the size that the finding asks for. If you know that the largest record fits, waive the scope.`
