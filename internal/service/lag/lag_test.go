@@ -29,7 +29,7 @@ var orders = offsetmap.TopicPartition{Topic: "orders"}
 // The rates count the records of one second.
 type rates struct{ written, copied, foreign int }
 
-// A world is one partition and its copy, on a virtual clock. Connect commits once a minute.
+// A world is one partition and its copy, on a virtual clock.
 type world struct {
 	service.Connect
 	t              *testing.T
@@ -39,6 +39,8 @@ type world struct {
 	foreignAge     time.Duration // of the other producer's timestamps
 	key            []byte        // of every source record
 	rates          rates
+	commitEvery    time.Duration
+	foreignUntil   time.Time // if it is set, the other producer stops then
 
 	records           []kgo.Record
 	copied, committed int
@@ -77,10 +79,13 @@ func (w *world) sleep(ctx context.Context, d time.Duration) error {
 			target = append(target, new(w.records[w.copied]))
 			w.copied++
 		}
+		if w.now.Equal(w.foreignUntil) {
+			w.rates.foreign = 0
+		}
 		for range w.rates.foreign {
 			target = append(target, &kgo.Record{Topic: orders.Topic, Value: []byte("foreign"), Timestamp: w.now.Add(-w.foreignAge)})
 		}
-		if w.now.Sub(noon)%time.Minute == 0 {
+		if w.now.Sub(noon)%w.commitEvery == 0 {
 			w.committed = w.copied
 		}
 	}
@@ -155,16 +160,31 @@ func TestMeasure(t *testing.T) {
 	}
 }
 
-func TestMeasure_AwaitsACommitIfForeignRecordsHideTheCopiesOfOldEvents(t *testing.T) {
-	for copied, want := range map[int][]Wait{5: nil, 1: {Growing}} {
-		w := startWorld(t, 24*time.Hour, time.Hour)
-		w.rates = rates{written: 5, copied: copied}
-		w.must(w.sleep(t.Context(), time.Minute))
-		w.rates.foreign = NewestRecords
-		w.must(w.sleep(t.Context(), time.Second))
-		if got := w.measure(offsetmap.SharedTarget(orders.Topic)); !slices.Equal(got, want) {
-			t.Errorf("with %d copies a second, got the waits %v, want %v", copied, got, want)
-		}
+func TestMeasure_AwaitsCommitsIfForeignRecordsHideTheCopiesOfOldEvents(t *testing.T) {
+	for _, tt := range []struct {
+		name        string
+		commitEvery time.Duration
+		copied      int // of 10 records a second, after a stall
+		want        []Wait
+	}{
+		{"a slow copy", time.Minute, 7, []Wait{Growing}},
+		{"a slightly slow copy on workers that commit often", 10 * time.Second, 9, []Wait{Growing}},
+		{"a copy that catches up", time.Minute, 11, []Wait{Shrinking}},
+		{"a copy that has caught up", time.Minute, 1000, nil},
+		{"a stall", 10 * time.Second, 0, []Wait{Stuck}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			w := startWorld(t, 24*time.Hour, time.Hour)
+			w.commitEvery = tt.commitEvery
+			w.rates = rates{written: 10}
+			w.must(w.sleep(t.Context(), 3*time.Minute))
+			w.rates = rates{written: 10, copied: tt.copied, foreign: NewestRecords}
+			w.foreignUntil = w.now.Add(10 * time.Second) // after the short samples, its records only cost time
+			w.must(w.sleep(t.Context(), 2*time.Second))
+			if got := w.measure(offsetmap.SharedTarget(orders.Topic)); !slices.Equal(got, tt.want) {
+				t.Errorf("got the waits %v, want %v", got, tt.want)
+			}
+		})
 	}
 }
 
@@ -180,7 +200,7 @@ func TestMeasure_ReportsAShortLagNearRetention(t *testing.T) {
 // startWorld returns a copy that has kept up for 70 seconds, so that its last commit is ten seconds old.
 func startWorld(t *testing.T, retention, eventAge time.Duration) *world {
 	t.Helper()
-	w := &world{t: t, now: noon, eventAge: eventAge, rates: rates{written: 5, copied: 5}}
+	w := &world{t: t, now: noon, eventAge: eventAge, rates: rates{written: 5, copied: 5}, commitEvery: time.Minute}
 	w.source = w.startCluster(retention)
 	w.target = w.startCluster(retention)
 	w.must(w.sleep(t.Context(), 70*time.Second))

@@ -3,6 +3,7 @@ package lag
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -48,35 +49,67 @@ func locate(ctx context.Context, s *service.Snapshot, q *Queue, target peek.Log)
 	}
 }
 
-// acrossCommit samples the late queues again after Connect's next commit, if only that can show their progress.
-// It returns no change if the commit shows that one of them had no backlog.
-func acrossCommit(ctx context.Context, s *service.Snapshot, late []*Queue) (changes []change) {
+// acrossCommits samples the late queues at Connect's commits, if only those can show their progress. No API shows the
+// workers' commit interval, so a rate needs two commits. It returns no change if a commit shows that a queue had no backlog.
+func acrossCommits(ctx context.Context, s *service.Snapshot, late []*Queue) (changes []change) {
 	const pause = 2 * time.Second
 	late = collect.Without(late, func(q *Queue) bool { return !q.mayHideCopies || waited(s, q) < stuckAfter })
 	if len(late) == 0 {
 		return nil
 	}
-	s.LogWait(ctx, "Connect to commit its offsets", commitInterval)
-	var stored service.Offsets
-	next := func(q *Queue) int64 { return service.ValueOf(stored[q.TopicPartition].Next()) }
-	for range commitInterval / pause {
+	s.LogWait(ctx, "Connect to commit its offsets twice", 2*commitInterval)
+	var latest map[*Queue]statetopic.Backlog
+	atCommits := map[*Queue][]statetopic.Backlog{}
+	hasOneCommit := func(q *Queue) bool { return len(atCommits[q]) == 1 }
+	for elapsed := time.Duration(0); elapsed <= 2*commitInterval; elapsed += pause {
+		now, err := committedBacklogs(ctx, s, late)
+		if err != nil {
+			late[0].err = err
+			return nil
+		}
+		for _, q := range late {
+			if now[q].Next >= q.End {
+				return nil
+			}
+			if latest != nil && now[q].Next != latest[q].Next {
+				atCommits[q] = append(atCommits[q], now[q])
+			}
+		}
+		latest = now
+		if elapsed >= commitInterval && !slices.ContainsFunc(late, hasOneCommit) {
+			break
+		}
 		if s.Sleep(ctx, pause) != nil {
 			return nil
 		}
-		if stored, late[0].err = s.ReadOffsets(ctx); late[0].err != nil {
-			return nil
-		}
-		if slices.ContainsFunc(late, func(q *Queue) bool { return next(q) >= q.End }) {
-			return nil
-		}
 	}
-	logs := Read(ctx, s.Connector, topicsOf(late))
 	for _, q := range late {
-		end, _ := logs.Ends(q.topic, q.Partition)
-		written := max(0, end-q.End) * 4 / 5 // a commit covers 60 of the 75 seconds since the first sample
-		changes = append(changes, change{q, q.Backlog, statetopic.Backlog{Next: next(q), End: q.End + written}, waited(s, q)})
+		c := change{q, q.Backlog, latest[q], waited(s, q)}
+		if all := atCommits[q]; len(all) > 1 {
+			c.before = all[0]
+			c.now = all[len(all)-1]
+		}
+		changes = append(changes, c)
 	}
 	return changes
+}
+
+// committedBacklogs returns the offsets between Connect's last commit and the end of each queue's source.
+func committedBacklogs(ctx context.Context, s *service.Snapshot, all []*Queue) (map[*Queue]statetopic.Backlog, error) {
+	stored, err := s.ReadOffsets(ctx)
+	if err != nil {
+		return nil, err
+	}
+	logs := Read(ctx, s.Connector, topicsOf(all))
+	backlogs := map[*Queue]statetopic.Backlog{}
+	for _, q := range all {
+		end, _ := logs.Ends(q.topic, q.Partition)
+		if end < 0 {
+			return nil, fmt.Errorf("the source did not give the end offset of %s", q.TopicPartition)
+		}
+		backlogs[q] = statetopic.Backlog{Next: service.ValueOf(stored[q.TopicPartition].Next()), End: end}
+	}
+	return backlogs, nil
 }
 
 // A Search finds out how far a source partition is copied to a shared target partition.

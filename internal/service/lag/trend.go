@@ -163,7 +163,7 @@ func sampleTwice(ctx context.Context, s *service.Snapshot, late []*Queue) (chang
 		})
 	}
 	if len(changes) == 0 {
-		return acrossCommit(ctx, s, late)
+		return acrossCommits(ctx, s, late)
 	}
 	return changes
 }
