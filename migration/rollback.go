@@ -163,15 +163,17 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 }
 
 // CheckRollback returns the error with which [Migration.Rollback] would refuse to stop the connector because of its operator, its
-// copy or its consumers. It saves only the progress of its comparison. Use it before you stop several connectors of one job.
+// copy or its consumers. It changes no connector. Use it before you stop several connectors of one job.
 func (m *Migration) CheckRollback(ctx context.Context, plan *offsetmap.Plan, o RollbackOptions) error {
 	if err := m.checkPlan(plan); err != nil {
 		return prefixed("rollback", err)
 	}
+	m.catchUp(ctx, plan)
 	watcher := &observer{m: m, plan: plan, goal: engine.Rollback}
 	watcher.observeAfter(ctx, m.readJournal(ctx))
-	found := offsetmap.Accept(m.operatorFindings(ctx, plan, watcher.facts, false), o.Acceptances)
-	if err := preflight.Blocked(collect.Without(found, func(f offsetmap.Finding) bool { return f.Check != checkid.RollbackOperator })); err != nil {
+	found := m.operatorFindings(ctx, plan, watcher.facts, false)
+	found = slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return f.Check != checkid.RollbackOperator })
+	if err := preflight.Blocked(offsetmap.Accept(found, o.Acceptances)); err != nil {
 		return notStopped(err)
 	}
 	account, done := m.newAccountant(ctx, plan, o.Acceptances)

@@ -171,7 +171,7 @@ func (r *rollback) saveJobOffsets(ctx context.Context, s *session.Session, offse
 
 // checkSibling returns the error with which the rollback of a sibling would refuse to stop its connector.
 func (r *rollback) checkSibling(ctx context.Context, w *Workspace) error {
-	if !w.history().Progress.Started {
+	if w.history().LastResume == nil {
 		return nil
 	}
 	s, plan, err := w.planned(ctx)

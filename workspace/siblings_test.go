@@ -125,6 +125,35 @@ func TestRollback_StopsNoSiblingIfOneCannotDrain(t *testing.T) {
 	}
 }
 
+func TestRollback_StopsNoSiblingIfOneIsDamagedAfterACancellationElsewhere(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	second := e.Sink("orders", "archive")
+	_, a, b := twoSiblings(e, second)
+	cutOverSet(t, e)
+	if _, err := openAlone(t, a, workspace.Options{}).Rollback(t.Context(), workspace.RollbackOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	for _, path := range []string{a, b} {
+		s := &service{Env: e, t: t, path: path}
+		hidden := filepath.Join(t.TempDir(), "state")
+		s.must(os.Rename(s.stateDir(), hidden))
+		s.approve(migration.UpdateOptions{CancelRollback: true})
+		s.loseState()
+		s.must(os.Rename(hidden, s.stateDir()))
+	}
+	e.DeleteTopic(e.Target, "archive")
+	e.CreateTopic(e.Target, "archive")
+
+	_, err := openAlone(t, a, workspace.Options{}).Rollback(t.Context(), workspace.RollbackOptions{})
+	wantText(t, fmt.Sprint(err), "the connector was not stopped", "rollback/proof-failed")
+	for _, name := range []string{"a", "b"} {
+		if state := connectorState(t, second, name); state != connectrest.StateRunning {
+			t.Errorf("connector %s is %s, want RUNNING", name, state)
+		}
+	}
+}
+
 func workersOf(t *testing.T, sink settest.Sink) *connectrest.Client {
 	t.Helper()
 	client, err := connectrest.New(sink.Worker.URL)
