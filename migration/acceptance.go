@@ -162,7 +162,7 @@ func (m *Migration) AcceptanceList(ctx context.Context, plan *offsetmap.Plan, r 
 		err = errors.Join(fmt.Errorf("%w:%s", ErrNotProven, strings.Join(open, "")), seen.disruptions().Err())
 		if len(seen.problems()) > 0 {
 			err = hint.Next(err, "%s, %s", hint.Step(seen.next.Command), seen.next.Why)
-		} else if next := stepAfterRepair(); seen.isRepaired() {
+		} else if next := seen.stepAfterRepair(); seen.isRepaired() {
 			err = hint.Next(err, "%s: %s", hint.Step(next.Command), next.Why)
 		}
 		return list, err
@@ -213,6 +213,8 @@ type acceptanceFacts struct {
 	verified offsetmap.Fact[*verify.Result]
 	verdict  *judge.Status // nil if it is not known
 	next     NextStep
+	// hasLostTopic says that the source has deleted or recreated a topic, so that the plan can get no new proof.
+	hasLostTopic bool
 
 	// first and later are the two samples of the connector, and between is the time between them.
 	first, later   connectorSample
@@ -261,6 +263,7 @@ func (m *Migration) readAcceptanceFacts(ctx context.Context, plan *offsetmap.Pla
 	if f.verdict != nil {
 		f.drift, f.next = f.verdict.Drift, m.statusOf(f.verdict, plan).Next
 	}
+	f.hasLostTopic = len(m.lostTopics(ctx, plan, nil)) > 0
 	return f
 }
 
@@ -290,15 +293,18 @@ func (f acceptanceFacts) problems() judge.Problems {
 	return f.verdict.Problems
 }
 
-// isRepaired reports whether the plan's proof has failed, and the copy is proven now. No later proof
-// of the plan replaces that one if, for example, its source topic was recreated.
+// isRepaired reports whether the plan's proof has failed, and the copy is proven now.
 func (f acceptanceFacts) isRepaired() bool {
 	_, isCompared := f.verified.Get()
 	return f.proof != nil && isFault(f.proof.outcomeErr()) && isCompared && f.verdict.Stage == stage.Proven
 }
 
-func stepAfterRepair() NextStep {
-	return NextStep{[]string{"status"}, "the copy has been repaired and needs no rollback, but a cutover whose proof has failed cannot be signed off"}
+func (f acceptanceFacts) stepAfterRepair() NextStep {
+	const repaired = "the copy has been repaired and needs no rollback, "
+	if f.hasLostTopic {
+		return NextStep{[]string{"status"}, repaired + "but the cutover cannot be signed off, because the source has deleted or recreated one of its topics"}
+	}
+	return NextStep{[]string{"watch", "--until", "caught-up"}, repaired + "but the acceptance needs a proof from after the repair"}
 }
 
 func (f acceptanceFacts) disruptions() Disruptions { return disruptionsOf(f.problems()) }

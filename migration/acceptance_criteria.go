@@ -101,7 +101,7 @@ func (p criterion) evaluate(f acceptanceFacts, r AcceptanceRequest) Criterion {
 	next, final := f.proof.Next()
 	if f.isRepaired() {
 		out.Next = strings.TrimSuffix(out.Next, orRollBack)
-		next = stepAfterRepair()
+		next = f.stepAfterRepair()
 	}
 	if final && !j.hasProblem && slices.Contains([]AcceptanceID{AcceptFirstRecord, AcceptNothingMissing, AcceptRunning}, p.id) {
 		out.Next = fmt.Sprintf("`flinkmm2 -f <MIGRATION> %s`: %s", strings.Join(next.Command, " "), next.Why)

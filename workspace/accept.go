@@ -35,7 +35,7 @@ func (w *Workspace) Accept(ctx context.Context, req migration.AcceptanceRequest)
 		return nil, hint.Next(err, "{run:watch --until caught-up}, then accept without [[AcceptanceRequest.Proof||--proof]]")
 	}
 	// A repair from another directory, or a later comparison, has not replaced the failed proof here.
-	if stored, err := migration.ReadProof(s.PathOf(statedir.Proof)); req.Proof == nil && err == nil && stored.Missing+stored.Altered+stored.OutOfOrder > 0 {
+	if stored, err := migration.ReadProof(s.PathOf(statedir.Proof)); req.Proof == nil && err == nil && stored.Missing+stored.Altered+stored.OutOfOrder+stored.Early > 0 {
 		if status, err := w.Status(ctx); err == nil && status.Stage == migration.StageProven {
 			_, _ = w.Watch(ctx, WatchOptions{Within: time.Minute}) // the list says what it has found
 		}

@@ -413,6 +413,20 @@ func TestRollback_IsRefusedForAGapInARemovedTopicAfterAnotherRepair(t *testing.T
 	}
 }
 
+func TestAccept_AsksForANewProofAfterARepair(t *testing.T) {
+	t.Parallel()
+	s := newService(t, settest.Start(t), "orders")
+	s.lose("orders")
+	failed, err := migration.ReadProof(filepath.Join(s.stateDir(), "proof.json"))
+	s.must(err)
+	s.approve(repair)
+
+	_, err = s.open().Accept(t.Context(), migration.AcceptanceRequest{Proof: failed, Between: time.Millisecond})
+	if next := strings.Join(advice.Of(err).Command, " "); next != "watch --until caught-up" {
+		t.Errorf("got the step %q after %v, want a new proof", next, err)
+	}
+}
+
 func TestRollback_IsRefusedForARecreatedTargetTopic(t *testing.T) {
 	t.Parallel()
 	s := newService(t, settest.Start(t), "orders")
