@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/base/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/telemetry/internal/series"
@@ -92,7 +93,7 @@ func watchedRecords(c migration.ProofCounts) map[string]int64 {
 func certainCounts(p *migration.Proof) migration.ProofCounts {
 	c := p.ProofCounts
 	for _, one := range p.Partitions {
-		if one.Outcome == "pending" {
+		if one.Outcome == string(proof.PartitionPending) {
 			c.Pending += one.Missing + one.Altered
 			c.Missing -= one.Missing
 			c.Altered -= one.Altered
