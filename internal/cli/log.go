@@ -72,7 +72,10 @@ func (r router) warnOfHeap(need session.HeapNeed) {
 	}
 }
 
-// printNamed prints only warnings, requests to the operator, drains, and the beginning and the end of a pause.
+// longWait is the limit from which a wait is announced in a directory of migrations.
+const longWait = 5 * time.Minute
+
+// printNamed prints only warnings, requests to the operator, drains, long waits, and the beginning and the end of a pause.
 // Routine lines of many migrations would hide those.
 func (r router) printNamed(record slog.Record) {
 	r.shared.mu.Lock()
@@ -81,7 +84,11 @@ func (r router) printNamed(record slog.Record) {
 	if r.pod != nil && (label == "updated" || record.Message == update.LogCheckConfig) {
 		r.pod.Updating(r.name, sentence(record))
 	}
-	switch change := fmt.Sprint(attrsOf(record)["name"]); {
+	attrs := attrsOf(record)
+	change := fmt.Sprint(attrs["name"])
+	duration, _ := attrs["duration"].(time.Duration)
+	isLong := duration >= longWait || change == history.OpDrain
+	switch {
 	case r.pod != nil && attrOf[session.Problem](record).Err != nil: // the status has the next step
 		problem := attrOf[session.Problem](record)
 		r.note("warning: %s: %s", r.name, r.about(problem.Path).describe(problem.Err))
@@ -89,9 +96,8 @@ func (r router) printNamed(record slog.Record) {
 		r.note("warning: %s: %s", r.name, sentence(record))
 	case change == journal.OpStopJob, change == journal.OpResume:
 		term.Tell(r.asides(), r.name+": "+cutoverChanges[change])
-	case change == history.OpDrain && record.Message == migration.LogWait: // it can take minutes
-		attrs := attrsOf(record)
-		term.Tell(r.asides(), fmt.Sprintf("%s: waiting up to %v for %v", r.name, attrs["duration"], attrs["for"]))
+	case record.Message == migration.LogWait && isLong:
+		term.Tell(r.asides(), fmt.Sprintf("%s: waiting up to %v for %v", r.name, rounded(duration), attrs["for"]))
 	case r.sentences && !slices.Contains([]string{"note", "written", "left out"}, label):
 		term.Tell(r.errs, r.name+": "+record.Message)
 	}

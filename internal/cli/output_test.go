@@ -112,7 +112,9 @@ func TestRouter_NamesTheMigrationAndLeavesOutRoutineLines(t *testing.T) {
 	s.Warnf("a task is late")
 	log.Info(migration.LogAct, "name", journal.OpStopJob) //nolint:sloglint // it is a constant, of another package
 	s.Notef("stop the job now: flink stop")
-	const want = "warning: orders: a task is late\norders: stopping the Flink job; copying pauses\norders: stop the job now: flink stop\n"
+	log.Info(migration.LogWait, "for", "a transaction", "duration", 15*time.Minute, "limit", true) //nolint:sloglint // it is a constant, of another package
+	const want = "warning: orders: a task is late\norders: stopping the Flink job; copying pauses\norders: stop the job now: flink stop\n" +
+		"orders: waiting up to 15m0s for a transaction\n"
 	if got := out.String(); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
