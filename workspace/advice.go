@@ -10,6 +10,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/base/program"
 	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/hint/outcome"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -22,6 +23,7 @@ func adviseCutover(ctx context.Context, again hint.Step, done *migration.Cutover
 	canceled := ctx.Err() != nil
 	_, stopped := errors.AsType[*migration.StoppedError](err)
 	_, refused := errors.AsType[*migration.RefusedError](err)
+	_, restarted := errors.AsType[*outcome.RestartedError](err)
 	found, blocked := errors.AsType[*offsetmap.BlockedError](err)
 	failedTrial := blocked && slices.ContainsFunc(found.Findings, func(f offsetmap.Finding) bool { return f.Check == checkid.ConnectorTrial })
 	copying := done.Plan != nil && !stopped
@@ -49,6 +51,8 @@ func adviseCutover(ctx context.Context, again hint.Step, done *migration.Cutover
 		return hint.Next(err, "%s, which continues where this run ended", again)
 	case failedTrial:
 		return hint.Next(err, "%s, after you fix the cause; if you change the migration's files, first make a new draft", again)
+	case approved && restarted:
+		return hint.Next(err, "{run:cutover --dry-run}, because the restarted job needs a new draft")
 	case needsNewDraft, approved && refusedBeforeStop: // a fix can change the draft
 		return hint.Next(err, "{run:cutover --dry-run}, which prints a new draft")
 	case refused && errors.Is(err, migration.ErrDrift):

@@ -169,9 +169,13 @@ func TestRehearseRunsTheStepsOfTheCutoverThatFollows(t *testing.T) {
 
 func TestDryRun_FindsTheRestartedJobAfterARollback(t *testing.T) {
 	f, w := initialized(t)
-	f.cutover(w, workspace.CutoverOptions{})
+	first := f.cutover(w, workspace.CutoverOptions{})
 	f.rollBack(w)
 	f.StartLoad()
+	_, err := w.Cutover(t.Context(), workspace.CutoverOptions{Approval: migration.Approval{Digest: first.Draft.Digest, By: "ana"}})
+	if next := strings.Join(advice.Of(err).Command, " "); next != "cutover --dry-run" {
+		t.Errorf("got the step %q after %v, want a new draft", next, err)
+	}
 	draft, err := w.DryRun(t.Context())
 	f.must(err)
 	f.cutover(f.open(), workspace.CutoverOptions{Approval: migration.Approval{Digest: draft.Digest, By: "ana"}})
