@@ -57,8 +57,8 @@ type Case struct {
 	copies     []jobCopy                       // see jobCopies
 	connector  *lint.Connector                 // see linted
 	byTopic    map[string][]startPosition      // see startPositions
-	// writers names, by target topic, another connector that keeps writing after the stop.
-	writers map[string]string
+	// writers names, by target topic, the other connectors that keep writing after the stop.
+	writers map[string][]string
 }
 
 // A Reporter collects the findings of one check.

@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/files/userfile"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/text/english"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // otherConnectorChecks cover the other connectors on the same workers.
@@ -110,6 +111,12 @@ func doubleWriter(c *Case, s *Surroundings, r *Reporter) {
 	}
 }
 
+// sharedWithConnectors returns the finding that other connectors write to a target topic.
+func sharedWithConnectors(target string, names []string) offsetmap.Finding {
+	who := english.Agree(len(names), "connector %s also writes", "connectors %s also write")
+	return sharing.Finding(target, fmt.Sprintf(who+" to topic %s on the target", english.Few(names), target))
+}
+
 // reportWriter reports a connector that writes to some of the target topics. Unless it makes the same copy, it is
 // just another producer, which a shared topic allows.
 func (c *Case) reportWriter(o OtherConnector, targets []string, format, where string, r *Reporter) {
@@ -118,7 +125,7 @@ func (c *Case) reportWriter(o OtherConnector, targets []string, format, where st
 	writesAfterStop := q.Running && isKnown(o.Writes) && !o.idle() && !isReplaced
 	if writesAfterStop {
 		for _, target := range targets {
-			c.writers[target] = o.Name
+			c.writers[target] = append(c.writers[target], o.Name)
 		}
 	}
 	if !isReplaced && !c.makesSameCopy(o) && !q.hasWaiver(checkid.ConnectorDoubleWriter, o.Name) {

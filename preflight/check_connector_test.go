@@ -482,6 +482,18 @@ func TestAnotherConnectorsWritesBlockWhileTheJobRuns(t *testing.T) {
 	}
 }
 
+func TestJudge_NamesEveryConnectorThatSharesATarget(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, setup{})
+	defer l.mirror("north", connectrest.StateRunning, "topics", "orders")()
+	defer l.mirror("east", connectrest.StateRunning, "topics", "orders")()
+	l.question.Running = true
+	const want = "connectors east, north also write to topic orders"
+	if got := fmt.Sprint(found(l.judge(), "target/other-writers")); !strings.Contains(got, want) {
+		t.Errorf("got %s, want %q", got, want)
+	}
+}
+
 func TestOtherConfig_TakesAMaskAsAnUnknownSecret(t *testing.T) {
 	t.Parallel()
 	facts := preflight.Facts{Connector: offsetmap.Known(connectrest.ConnectorInfo{Config: connectrest.Config{

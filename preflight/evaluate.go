@@ -172,7 +172,7 @@ func Judge(f Facts, q Question, own ...Check) Report {
 	c.stored = c.mirrorOffsets()
 	c.measured = c.measure()
 	c.storedDiff = c.diff()
-	c.writers = map[string]string{}
+	c.writers = map[string][]string{}
 
 	var findings []offsetmap.Finding
 	var results []Result
@@ -212,8 +212,8 @@ func Judge(f Facts, q Question, own ...Check) Report {
 		findings = append(q.whileRunning(findings), q.assessed()...)
 	}
 	findings = append(findings, c.endsMovedFindings()...)
-	for target, writer := range c.writers { // the observation after the stop may see one of its records
-		findings = append(findings, sharing.Finding(target, "connector "+writer+" also writes to topic "+target+" on the target"))
+	for target, writers := range c.writers { // the observation after the stop may see one of their records
+		findings = append(findings, sharedWithConnectors(target, collect.SortedUnique(writers)))
 	}
 	findings = offsetmap.Accept(findings, c.acceptances(findings))
 	findings = slices.DeleteFunc(findings, func(f offsetmap.Finding) bool {
