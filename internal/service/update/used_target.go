@@ -97,8 +97,7 @@ func (u *updater) checkOtherCopier(ctx context.Context, t *service.Topic, ends m
 		return nil, err
 	}
 	return []offsetmap.Finding{waivable(checkid.TargetOtherWriters, t.Target+sharing.Twice,
-		"topic %s on the target is already receiving the records of %s, or has the newest one: if their producer still runs, "+
-			"the connector would duplicate its copies, so replace it with a cutover. "+
-			"If you stop it instead, a start at latest skips the records since that stop",
+		"the target topic %s already has the newest records of the source topic %s, so another copier seems to be running. "+
+			"Beside that copier, the connector would duplicate records. After that copier has stopped, a start at latest would skip records",
 		t.Target, t.Name)}, nil
 }
