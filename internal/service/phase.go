@@ -2,6 +2,7 @@ package service
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
@@ -33,7 +34,7 @@ func (s *Snapshot) IsUpdating() bool {
 	case pending == nil:
 		return false
 	case s.Stored != nil:
-		return s.Store.Claimed(s.Name)
+		return slices.Contains(s.Store.Claimed(), s.Name)
 	default:
 		return s.Now().Sub(pending.At) < longestUpdate
 	}

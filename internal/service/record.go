@@ -16,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -234,17 +235,17 @@ func (c *Connector) Hold(ctx context.Context, phase statetopic.Phase, pauses boo
 	if err != nil || !pauses {
 		return err
 	}
-	connector := c.Name
-	if phase == statetopic.Cutover {
-		connector = ""
+	awaited := func() []string {
+		return collect.Without(c.Store.Claimed(), func(name string) bool { return name != c.Name && phase != statetopic.Cutover })
 	}
-	if !c.Store.Claimed(connector) {
+	updating := awaited()
+	if len(updating) == 0 {
 		return nil
 	}
-	c.LogWait(ctx, "an update to end", holdWait)
+	c.LogWait(ctx, "the update of "+english.Few(updating)+" to end", holdWait)
 	err = c.Poll(ctx, holdWait, func() (bool, error) {
 		err := c.Store.Refresh(ctx)
-		return !c.Store.Claimed(connector), err
+		return len(awaited()) == 0, err
 	})
 	if err != nil {
 		return err

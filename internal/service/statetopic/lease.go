@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/base/ctxtime"
 )
 
@@ -51,15 +52,14 @@ func (s *Store) claims() []claim {
 	return all
 }
 
-// Claimed reports whether a process holds the lease or waits for it, for the connector. The empty name stands for any.
-func (s *Store) Claimed(connector string) bool {
+// Claimed returns the sorted connectors for which a process holds the lease or waits for it.
+func (s *Store) Claimed() (connectors []string) {
 	for _, c := range s.claims() {
-		matches := connector == "" || c.Connector == connector
-		if matches && time.Since(c.renewedAt) < claimLifetime {
-			return true
+		if time.Since(c.renewedAt) < claimLifetime {
+			connectors = append(connectors, c.Connector)
 		}
 	}
-	return false
+	return collect.SortedUnique(connectors)
 }
 
 // ErrLeaseLost is the cause of a context that has ended because its lease could not be renewed.
