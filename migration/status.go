@@ -446,7 +446,11 @@ func (s *Status) stageErr() error {
 	case len(s.DriftedKeys) > 0:
 		return hint.Next(restapi.WithText(ErrDrift, judge.DescribeDrift(s.DriftedKeys)), hint.ReviewUpdate)
 	case len(s.Against) == 0 && s.awaitsFlink():
-		idle := restapi.WithText(ErrNoProgress, fmt.Sprintf("nothing has been copied since %s, because the connector is rolled back, and nothing has taken its place", s.NotCopyingSince))
+		cause := "the connector is rolled back, and nothing has taken its place"
+		if s.Stage == StageRollingBack {
+			cause = "a rollback has stopped the connector, and has not finished"
+		}
+		idle := restapi.WithText(ErrNoProgress, fmt.Sprintf("nothing has been copied since %s, because %s", s.NotCopyingSince, cause))
 		if len(s.Next.Command) == 0 {
 			return hint.Next(idle, "%s", s.Next.Why)
 		}

@@ -344,7 +344,7 @@ func (j *judge) next(s Status) Step {
 		return s.unlessBlocked("continue --digest "+j.Plan.Digest, replan,
 			"only if you abort the next wave of topics; otherwise plan that wave (docs/special-jobs.md#migrate-in-waves)")
 	case RollingBack:
-		return s.unlessBlocked("rollback", "rollback", "to finish the rollback, unless it is still running")
+		return s.unlessBlocked("rollback", "rollback", "with the same flags as before, to finish the rollback unless it is still running")
 	case RolledBack:
 		return j.nextAfterRollback()
 	case HandedBack:
