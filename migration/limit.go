@@ -31,6 +31,8 @@ const (
 	LimitCompactedTarget = proof.LimitCompactedTarget
 	// LimitResumed means that Count records were not read, because an earlier watch has compared them.
 	LimitResumed = proof.LimitResumed
+	// LimitRepaired means that the duplicates that a repair has caused are not counted.
+	LimitRepaired = proof.LimitRepaired
 	// LimitDeletedStart means that retention removed Count offsets before they were compared.
 	LimitDeletedStart = proof.LimitDeletedStart
 	// LimitUnchecked means that a topic that was recreated after an earlier watch or round would go

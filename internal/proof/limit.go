@@ -34,6 +34,7 @@ const (
 	LimitCompactedTarget LimitKind = "compacted-target"
 	LimitEqualRecords    LimitKind = "equal-records"
 	LimitResumed         LimitKind = "resumed"
+	LimitRepaired        LimitKind = "repaired"
 	LimitDeletedStart    LimitKind = "deleted-start"
 	LimitNotFound        LimitKind = "not-found"
 	LimitUnchecked       LimitKind = "unchecked-topic"
@@ -63,6 +64,8 @@ func (l Limit) String() string {
 		return "where the source has or had equal records, a duplicate can stand in for a lost record"
 	case LimitResumed:
 		return english.Count(l.Count, "record") + " verified by an earlier run"
+	case LimitRepaired:
+		return "the duplicates of a repair are not counted"
 	case LimitDeletedStart:
 		if l.Detail != "" {
 			return english.Phrase(l.Count, "source offset was", "source offsets were") + " not compared, " + l.Detail

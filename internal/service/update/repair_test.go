@@ -2,6 +2,7 @@ package update
 
 import (
 	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
@@ -42,6 +44,11 @@ func TestRun_RepairRewindsToTheFirstMissingOffset(t *testing.T) {
 		w.repair(plan.Digest)
 		if end := w.Target.PartitionInfo(orders.Topic, 0).HighWatermark; end != 14 {
 			w.T.Errorf("the target has %d records, want the first 8 and the 6 from offset 4 on", end)
+		}
+		v, err := verify.Run(w.T.Context(), w.process(), verify.Options{Within: 10 * time.Second})
+		w.Must(err)
+		if p := v.Partitions[0]; p.Counts.Repeated != 0 || !slices.Contains(p.Limits, proof.Limit{Kind: proof.LimitRepaired}) {
+			w.T.Errorf("got %d duplicates and the limits %v, want none, and the limit that says why", p.Counts.Repeated, p.Limits)
 		}
 	})
 }

@@ -190,6 +190,9 @@ func (p *pass) provenReport(t *service.Topic, r proof.PartitionReport) proof.Par
 		}
 		r.Counts = proof.Counts{Source: r.Counts.Copied, Copied: r.Counts.Copied, Target: r.Counts.Target, Repeated: r.Counts.Repeated, Foreign: r.Counts.Foreign}
 	}
+	if isRepaired {
+		r.Limits = append(slices.Clip(r.Limits), proof.Limit{Kind: proof.LimitRepaired})
+	}
 	switch {
 	case uncompared > 0:
 		r.Outcome, r.Reason = proof.PartitionProven, DescribeUncompared(uncompared, t.IsForgotten)
