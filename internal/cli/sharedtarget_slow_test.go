@@ -379,7 +379,9 @@ func TestSharedTargets_ATransactionThatIsOpenAtTheStopOnlyDelaysTheCutover(t *te
 	east, _, path := h.addSharedMigration()
 	slow := &salesProducer{name: "slow", client: h.client(h.Target, kgo.TransactionalID("slow"), kgo.TransactionTimeout(10*time.Minute))}
 	h.must(errors.Join(slow.client.BeginTransaction(), slow.write(t.Context(), 1)))
-	digest := regexp.MustCompile(`sha256:\w{64}`).FindString(h.run(path, 0, "cutover --dry-run"))
+	draft := h.run(path, 0, "cutover --dry-run")
+	wantInOutput(t, draft, `If another producer of sales has a transaction open at the stop`)
+	digest := regexp.MustCompile(`sha256:\w{64}`).FindString(draft)
 
 	commit := sync.OnceValue(func() error { return slow.client.EndTransaction(t.Context(), kgo.TryCommit) })
 	errs := &triggeredOutput{text: "the open transactions in sales", do: commit}

@@ -204,7 +204,7 @@ func warningsOf(b offsetmap.Body) []offsetmap.Finding {
 	return collect.Without(b.Findings, func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info || consumers.IsChange(f) })
 }
 
-// remarks lists the job's other migrations, what the checks and the connector's trial leave out, and the custom checks.
+// remarks lists the job's other migrations, what the checks and the connector's trial leave out, its shared topics, and the custom checks.
 func remarks(w io.Writer, d *migration.Draft) {
 	for _, f := range d.Body.Findings {
 		if f.Check == checkid.FlinkSinks && f.Scope == jobgraph.Together {
@@ -215,6 +215,11 @@ func remarks(w io.Writer, d *migration.Draft) {
 		}
 		if f.Check == checkid.BoundaryDeliveredEvidence && f.Scope != "" {
 			Line(w, "skipped", f.Detail)
+		}
+	}
+	for _, a := range d.Body.Acceptances {
+		if a == offsetmap.SharedTarget(a.Scope) {
+			Fieldf(w, "checklist", "If another producer of %s has a transaction open at the stop, the pause lasts until that transaction ends.", a.Scope)
 		}
 	}
 	for _, id := range d.Checks {
