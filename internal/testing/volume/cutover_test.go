@@ -57,6 +57,12 @@ func (j *busyJob) awaitCaughtUp(t *testing.T) {
 	await(t, "a lag under five seconds", func() bool { return j.target.lag(t, busyTopic) < smallLag })
 }
 
+// awaitSteadyLoad waits until the writer has made up for the time in which it had too little of the processors.
+func (j *busyJob) awaitSteadyLoad(t *testing.T) {
+	t.Helper()
+	await(t, "twenty seconds of a steady load", func() bool { return j.writer.onTime.Load() > 20*busyRate })
+}
+
 func (j *busyJob) verify(t *testing.T) {
 	t.Helper()
 	j.stopLoad()
@@ -83,7 +89,7 @@ func released(config map[string]string) map[string]string {
 
 func TestCutoverCrashAndRollbackOfABusyJob(t *testing.T) {
 	j := startBusyJob(t, offsetmap.SinkAtLeastOnce, busyRate)
-	await(t, "twenty seconds of a steady load", func() bool { return j.writer.onTime.Load() > 20*busyRate })
+	j.awaitSteadyLoad(t)
 	draft := j.run(t, 0, j.dir, "cutover", "--dry-run")
 	find(t, `receive about [45]\d000 records a second`, draft)
 	began := time.Now()
@@ -112,6 +118,8 @@ func TestHintsLeadFromAnUntunedConfigToACopyThatKeepsUp(t *testing.T) {
 
 	const settings = `set these keys in the connector's config: (.*")`
 	find(t, `(?s)falls behind.*`+settings, j.run(t, 6, j.dir, "rehearse"))
+	j.awaitSteadyLoad(t)
+	j.awaitCaughtUp(t) // the connector would inherit the backlog that the job has from the rehearsal
 	draft := j.run(t, 0, j.dir, "cutover", "--dry-run")
 	find(t, `connector/capacity.*`+settings, draft)
 	behind := j.run(t, 6, j.dir, "cutover", "--approve", find(t, digest, draft), "--by", "li")
