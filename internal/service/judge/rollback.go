@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread/peek"
 	"github.com/flinkmm2/flinkmm2/internal/sample"
@@ -31,19 +32,19 @@ const (
 	longestJobSilence = 5 * time.Second
 )
 
-// awaitRollbackStop returns a snapshot from after the stop, if a rollback is about to stop the connector.
-// The connector would otherwise seem to run in spite of the rollback.
+// awaitRollbackStop returns a snapshot from after the stop, if a rollback is about to stop the connector. The connector
+// would otherwise seem to run in spite of the rollback. It always reads again, because a round's listing can be older than the record.
 func awaitRollbackStop(ctx context.Context, c *service.Connector, s *service.Snapshot) (*service.Snapshot, error) {
-	if !isAboutToStop(s) {
-		return s, nil
-	}
-	err := c.Poll(ctx, rollbackStopWait, func() (_ bool, err error) {
-		if err = c.Sleep(ctx, time.Second); err == nil { // each read lists both clusters
-			s, err = c.Read(ctx)
+	for s.Record.Phase == statetopic.Rollback && runs(s.Status) {
+		var err error
+		if s, err = c.Read(ctx); err != nil || !isAboutToStop(s) {
+			return s, err
 		}
-		return err != nil || !isAboutToStop(s), err
-	})
-	return s, err
+		if err := c.Sleep(ctx, time.Second); err != nil { // each read lists both clusters
+			return nil, err
+		}
+	}
+	return s, nil
 }
 
 func isAboutToStop(s *service.Snapshot) bool {
@@ -52,7 +53,13 @@ func isAboutToStop(s *service.Snapshot) bool {
 			return false
 		}
 	}
-	return s.Record.Phase == statetopic.Rollback && s.HasStarted() && s.Now().Sub(s.Record.ChangedAt) < rollbackStopWait
+	return runs(s.Status) && s.Now().Sub(s.Record.ChangedAt).Abs() < rollbackStopWait
+}
+
+// runs reports whether a connector copies, or would do so again after a resume.
+func runs(s connectrest.Status) bool {
+	state := s.Connector.State
+	return state == connectrest.StatePaused || state != connectrest.StateStopped && len(s.Tasks) > 0
 }
 
 // readOutOfService is for a connector that has no record, or that a cutover or a rollback has taken out of service.

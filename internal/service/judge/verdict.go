@@ -511,7 +511,6 @@ func (v *Verdict) CancelsRollback() bool { return slices.Contains(v.Next.Command
 func (j *judgement) judgeOutOfService() {
 	const cancel = "update --dry-run --cancel-rollback"
 	since, state := offsetmap.At(j.Record.ChangedAt), j.Connector.Connector.State
-	runs := state == connectrest.StatePaused || state != connectrest.StateStopped && len(j.Connector.Tasks) > 0
 	for _, c := range j.Copies {
 		j.Why = append(j.Why, c.Verified.Faults...)
 	}
@@ -523,7 +522,7 @@ func (j *judgement) judgeOutOfService() {
 		j.Stage, j.Next = stage.Stopped, step(commands[update], "to adopt the stopped connector")
 	case j.Problems.Has(Halted):
 		j.Stage, j.Next = stage.Stopped, step(commands[update], "to adopt and start the connector, if nothing else copies its topics")
-	case phase == statetopic.Rollback && runs:
+	case phase == statetopic.Rollback && runs(j.Connector):
 		j.set(stage.Drifted, "a rollback began at %s, but the connector is %s", since, state)
 		j.Next = step(cancel, "to keep the connector, if the old job has not been restarted; otherwise finish the rollback")
 	case phase == statetopic.Rollback && !j.Exists && j.Record.Origin != "":
@@ -535,7 +534,7 @@ func (j *judgement) judgeOutOfService() {
 	case phase == statetopic.Rollback && j.Copying == Nothing:
 		j.set(stage.RolledBack, "the cutover was rolled back at %s, before the connector had started", since)
 		j.Next = step("", j.howToStartJob())
-	case phase == statetopic.Returned && runs:
+	case phase == statetopic.Returned && runs(j.Connector):
 		j.set(stage.Drifted, "the topics were returned to Flink at %s, but the connector is %s: the target may have two writers", since, state)
 		j.Next = step("update --dry-run", "after you have set connector.state to stopped, unless the old job is not running")
 	case phase == statetopic.Returned:
