@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
@@ -66,5 +69,26 @@ window: 100ms
 	err := release.Complete(t.Context(), "audit", path)
 	if text, _ := os.ReadFile(path); err != nil || !strings.Contains(string(text), `"tasks.max": "2"`) {
 		t.Errorf("got %v, want the declared config in\n%s", err, text)
+	}
+
+	// An adoption would take tasks.max from the connector. Approved is called after the store was read.
+	store, err := statetopic.Open(statetopic.Default, kgo.SeedBrokers(e.Target.ListenAddrs()...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer store.Close()
+	if err := store.Read(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	for key, discovered := range store.AllDiscovered() {
+		if err := store.DeleteDiscovered(t.Context(), key); err != nil {
+			t.Fatal(err)
+		}
+		release.Approved = func(string) bool { return store.SaveDiscovered(t.Context(), key, discovered) == nil }
+	}
+	declare("audit", "connector: {name: audit}")
+	err = release.Complete(t.Context(), "audit", path)
+	if text, _ := os.ReadFile(path); err != nil || !strings.Contains(string(text), `"tasks.max": "1"`) {
+		t.Errorf("got %v, want the config that was saved meanwhile in\n%s", err, text)
 	}
 }
