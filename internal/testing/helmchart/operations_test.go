@@ -123,6 +123,7 @@ func (o *operations) loseStateTopic() {
 	must(o.t, err)
 	o.commit("connector: null").want()
 	await(o.t, "the setting to be reverted", func() bool { return o.connectors()["orders"].Info.Config["tasks.max"] == before["tasks.max"] })
+	await(o.t, "a status from after that update", func() bool { return !strings.Contains(o.status("orders"), "tasks.max") })
 	// The records are verified again, and the approval of the skipped record was lost with the state topic.
 	o.follow(o.awaitStatus("orders", "1 missing", "is skipped", "--repair"), "update --approve").want("orders/update")
 	o.awaitSettled("orders")
