@@ -137,6 +137,7 @@ func (s *Store) readToEnd(ctx context.Context, fetched func(bytes int)) error {
 		return topic.Err
 	}
 	s.mu.Lock()
+	existed := s.exists
 	s.exists = !topic.Missing()
 	s.mu.Unlock()
 	tp := offsetmap.TopicPartition{Topic: s.topic}
@@ -144,8 +145,10 @@ func (s *Store) readToEnd(ctx context.Context, fetched func(bytes int)) error {
 	if err != nil {
 		return err
 	}
-	if isAnother {
+	if isAnother && existed { // otherwise the producer knows no earlier topic, and may be writing to this one
 		s.client.PurgeTopicsFromProducing(s.topic)
+	}
+	if isAnother {
 		s.generation++
 	}
 	if isAnother || !slices.Equal(cluster.LeaderEpochs[s.topic], s.epochs) {

@@ -210,6 +210,28 @@ func TestARecreatedTopicIsNoticedWithoutTopicIDs(t *testing.T) {
 	}, kgo.MaxVersions(kversion.V2_4_0()))
 }
 
+func TestAReadingDoesNotFailTheWriteThatCreatesTheTopicAgain(t *testing.T) {
+	withCluster(t, func(t *testing.T, cluster *kfake.Cluster, open func() *Store) {
+		watcher := open()
+		check(t, watcher.SaveRecord(t.Context(), Record{Key: "a/orders", Connector: "a", Phase: Running}))
+		check(t, cluster.DeleteTopic(Default))
+		time.Sleep(time.Minute) // the client caches the list of topics
+		check(t, watcher.Read(t.Context()))
+
+		var readErr error
+		var reading sync.WaitGroup
+		reading.Go(func() {
+			time.Sleep(5 * time.Millisecond) // the write lingers for longer
+			readErr = watcher.Read(t.Context())
+		})
+		restored, err := watcher.Restore(t.Context())
+		reading.Wait()
+		if restored != 1 || err != nil || readErr != nil {
+			t.Errorf("got %d restored values, %v, and %v from the reading, want the record", restored, err, readErr)
+		}
+	})
+}
+
 // refuse lets a cluster refuse each topic that has a setting.
 func refuse(cluster *kfake.Cluster, setting string) {
 	cluster.ControlKey(int16(kmsg.CreateTopics), func(r kmsg.Request) (kmsg.Response, error, bool) {
