@@ -27,7 +27,8 @@ import (
 const StatusKind = "Status"
 
 // statusTimeout limits how long Status reads. Anything not read by then is unknown.
-const statusTimeout = 2 * time.Minute
+// The lag of a shared topic can take two of Connect's commits to measure, which is up to 145 seconds.
+const statusTimeout = 3 * time.Minute
 
 // statusAttempts limits how often Status reads while another process keeps changing the migration.
 const statusAttempts = 10
@@ -185,7 +186,7 @@ type RollbackPath struct {
 }
 
 // Status reads the clusters, the worker, Flink and the journal, and returns the current
-// stage and the next step. It changes nothing and takes at most two minutes. Pass a nil
+// stage and the next step. It changes nothing and takes at most three minutes. Pass a nil
 // plan if there is none yet.
 //
 // Status may be called while a cutover runs. If the journal records a change to the job or the connector

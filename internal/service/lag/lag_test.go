@@ -29,7 +29,7 @@ var orders = offsetmap.TopicPartition{Topic: "orders"}
 // The rates count the records of one second.
 type rates struct{ written, copied, foreign int }
 
-// A world is one partition and its copy, on a virtual clock.
+// A world is a topic and its copy, on a virtual clock. Only the first of its two partitions is copied.
 type world struct {
 	service.Connect
 	t              *testing.T
@@ -41,6 +41,7 @@ type world struct {
 	rates          rates
 	commitEvery    time.Duration
 	foreignUntil   time.Time // if it is set, the other producer stops then
+	usesBoth       bool      // whether the producers also write to the second partition
 
 	records           []kgo.Record
 	copied, committed int
@@ -57,8 +58,9 @@ func (w *world) startCluster(retention time.Duration) service.Cluster {
 	cluster, err := fakekafka.NewCluster(kfake.NumBrokers(1))
 	w.must(err)
 	w.t.Cleanup(cluster.Close)
-	w.must(cluster.CreateTopic(orders.Topic, 1, map[string]string{"retention.ms": strconv.FormatInt(retention.Milliseconds(), 10)}))
-	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression()))
+	w.must(cluster.CreateTopic(orders.Topic, 2, map[string]string{"retention.ms": strconv.FormatInt(retention.Milliseconds(), 10)}))
+	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	w.must(err)
 	w.t.Cleanup(client.Close)
 	return service.Cluster{Admin: kadm.NewClient(client), Client: client}
@@ -73,7 +75,7 @@ func (w *world) sleep(ctx context.Context, d time.Duration) error {
 			at := w.now.Add(time.Duration(i-w.rates.written)*time.Millisecond - w.eventAge)
 			r := kgo.Record{Topic: orders.Topic, Key: w.key, Value: fmt.Append(nil, len(w.records)), Timestamp: at}
 			w.records = append(w.records, r)
-			source = append(source, &r)
+			source = append(source, w.spread(r)...)
 		}
 		for range min(w.rates.copied, len(w.records)-w.copied) {
 			target = append(target, new(w.records[w.copied]))
@@ -83,7 +85,7 @@ func (w *world) sleep(ctx context.Context, d time.Duration) error {
 			w.rates.foreign = 0
 		}
 		for range w.rates.foreign {
-			target = append(target, &kgo.Record{Topic: orders.Topic, Value: []byte("foreign"), Timestamp: w.now.Add(-w.foreignAge)})
+			target = append(target, w.spread(kgo.Record{Topic: orders.Topic, Value: []byte("foreign"), Timestamp: w.now.Add(-w.foreignAge)})...)
 		}
 		if w.now.Sub(noon)%w.commitEvery == 0 {
 			w.committed = w.copied
@@ -94,6 +96,16 @@ func (w *world) sleep(ctx context.Context, d time.Duration) error {
 	return nil
 }
 
+// spread returns a record for each partition that the producers use.
+func (w *world) spread(first kgo.Record) []*kgo.Record {
+	if !w.usesBoth {
+		return []*kgo.Record{&first}
+	}
+	second := first
+	second.Partition = 1
+	return []*kgo.Record{&first, &second}
+}
+
 func (w *world) AwaitOffsets(context.Context, string, func([]connectrest.Offset) error, time.Duration) ([]connectrest.Offset, error) {
 	write, err := service.Next(int64(w.committed)).Write()
 	if err != nil {
@@ -102,8 +114,8 @@ func (w *world) AwaitOffsets(context.Context, string, func([]connectrest.Offset)
 	return connectrest.MirrorSourceWrites("east", map[offsetmap.TopicPartition]offsetmap.Write{orders: write})
 }
 
-// measure returns the waits of a running connector that no comparison has seen.
-func (w *world) measure(waivers ...offsetmap.Acceptance) []Wait {
+// lag returns the lag of a running connector that no comparison has seen.
+func (w *world) lag(waivers ...offsetmap.Acceptance) Lag {
 	ctx := w.t.Context()
 	s := &service.Snapshot{
 		Connector: &service.Connector{Source: w.source, Target: w.target, Connect: w, Waivers: waivers, Now: func() time.Time { return w.now }, Sleep: w.sleep},
@@ -118,7 +130,12 @@ func (w *world) measure(waivers ...offsetmap.Acceptance) []Wait {
 	s.TargetCluster, err = kafkaread.Topics(ctx, w.target.Admin)
 	w.must(err)
 	topics := []*service.Topic{s.Topic(orders.Topic, s.Live)}
-	lag := Measure(ctx, s, topics, Read(ctx, s.Connector, topics), true)[orders.Topic]
+	return Measure(ctx, s, topics, Read(ctx, s.Connector, topics), true)[orders.Topic]
+}
+
+// measure returns the waits of that connector, whose lag must be known.
+func (w *world) measure(waivers ...offsetmap.Acceptance) []Wait {
+	lag := w.lag(waivers...)
 	if lag.Unknown != "" {
 		w.t.Fatal(lag.Unknown)
 	}
@@ -176,15 +193,41 @@ func TestMeasure_AwaitsCommitsIfForeignRecordsHideTheCopiesOfOldEvents(t *testin
 		t.Run(tt.name, func(t *testing.T) {
 			w := startWorld(t, 24*time.Hour, time.Hour)
 			w.commitEvery = tt.commitEvery
-			w.rates = rates{written: 10}
-			w.must(w.sleep(t.Context(), 3*time.Minute))
-			w.rates = rates{written: 10, copied: tt.copied, foreign: NewestRecords}
-			w.foreignUntil = w.now.Add(10 * time.Second) // after the short samples, its records only cost time
-			w.must(w.sleep(t.Context(), 2*time.Second))
+			w.hideCopiesAfterAStall(tt.copied)
 			if got := w.measure(offsetmap.SharedTarget(orders.Topic)); !slices.Equal(got, tt.want) {
 				t.Errorf("got the waits %v, want %v", got, tt.want)
 			}
 		})
+	}
+}
+
+// hideCopiesAfterAStall builds a backlog at 10 records a second. The copy then resumes among many foreign records.
+func (w *world) hideCopiesAfterAStall(copied int) {
+	w.rates = rates{written: 10}
+	w.must(w.sleep(w.t.Context(), 3*time.Minute))
+	w.rates = rates{written: 10, copied: copied, foreign: NewestRecords}
+	w.foreignUntil = w.now.Add(10 * time.Second) // after the short samples, its records only cost time
+	w.must(w.sleep(w.t.Context(), 2*time.Second))
+}
+
+func TestMeasure_FindsAStuckPartitionOfASharedTopicWhileAnotherKeepsUp(t *testing.T) {
+	w := startWorld(t, 24*time.Hour, time.Hour)
+	w.usesBoth = true
+	w.hideCopiesAfterAStall(1000)
+	lag := w.lag(offsetmap.SharedTarget(orders.Topic))
+	if want := []offsetmap.TopicPartition{{Topic: orders.Topic, Partition: 1}}; !slices.Equal(lag.Waiting[Stuck], want) {
+		t.Errorf("got %+v, want only %v to be stuck", lag, want)
+	}
+}
+
+func TestMeasure_DoesNotTakeOneLargeCommitForCatchingUp(t *testing.T) {
+	w := startWorld(t, 24*time.Hour, time.Hour)
+	w.commitEvery = 10 * time.Minute
+	w.rates = rates{written: 10, copied: 5}
+	w.must(w.sleep(t.Context(), 5*time.Minute))
+	w.hideCopiesAfterAStall(5)
+	if lag := w.lag(offsetmap.SharedTarget(orders.Topic)); len(lag.Waiting) > 0 || lag.Unknown == "" {
+		t.Errorf("got %+v, want an unknown lag without a trend", lag)
 	}
 }
 

@@ -50,7 +50,7 @@ func locate(ctx context.Context, s *service.Snapshot, q *Queue, target peek.Log)
 }
 
 // acrossCommits samples the late queues at Connect's commits, if only those can show their progress. No API shows the
-// workers' commit interval, so a rate needs two commits. It returns no change if a commit shows that a queue had no backlog.
+// workers' commit interval, so a rate needs two commits. It leaves out a queue if a commit shows that its records are copied.
 func acrossCommits(ctx context.Context, s *service.Snapshot, late []*Queue) (changes []change) {
 	const pause = 2 * time.Second
 	late = collect.Without(late, func(q *Queue) bool { return !q.mayHideCopies || waited(s, q) < stuckAfter })
@@ -61,35 +61,43 @@ func acrossCommits(ctx context.Context, s *service.Snapshot, late []*Queue) (cha
 	var latest map[*Queue]statetopic.Backlog
 	atCommits := map[*Queue][]statetopic.Backlog{}
 	hasOneCommit := func(q *Queue) bool { return len(atCommits[q]) == 1 }
-	for elapsed := time.Duration(0); elapsed <= 2*commitInterval; elapsed += pause {
+	for began := s.Now(); ; {
 		now, err := committedBacklogs(ctx, s, late)
 		if err != nil {
 			late[0].err = err
 			return nil
 		}
+		late = slices.DeleteFunc(late, func(q *Queue) bool { return now[q].Next >= q.End })
 		for _, q := range late {
-			if now[q].Next >= q.End {
-				return nil
-			}
 			if latest != nil && now[q].Next != latest[q].Next {
 				atCommits[q] = append(atCommits[q], now[q])
 			}
 		}
 		latest = now
-		if elapsed >= commitInterval && !slices.ContainsFunc(late, hasOneCommit) {
+		limit := commitInterval
+		if slices.ContainsFunc(late, hasOneCommit) {
+			limit = 2 * commitInterval
+		}
+		if len(late) == 0 || s.Now().Sub(began) >= limit {
 			break
 		}
 		if s.Sleep(ctx, pause) != nil {
 			return nil
 		}
 	}
+	hasRate := false
 	for _, q := range late {
 		c := change{q, q.Backlog, latest[q], waited(s, q)}
 		if all := atCommits[q]; len(all) > 1 {
 			c.before = all[0]
 			c.now = all[len(all)-1]
+			hasRate = true
 		}
 		changes = append(changes, c)
+	}
+	if !hasRate && trendOf(changes) == Shrinking { // a single commit may cover a much longer time
+		late[0].err = fmt.Errorf("the workers committed its offset less than twice in %s", 2*commitInterval)
+		return nil
 	}
 	return changes
 }
