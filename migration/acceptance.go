@@ -304,7 +304,7 @@ func (f acceptanceFacts) stepAfterRepair() NextStep {
 	if f.hasLostTopic {
 		return NextStep{[]string{"status"}, repaired + "but the cutover cannot be signed off, because the source has deleted or recreated one of its topics"}
 	}
-	return NextStep{[]string{"watch", "--until", "caught-up"}, repaired + "but the acceptance needs a proof from after the repair"}
+	return NextStep{[]string{"watch", "--until", "caught-up"}, repaired + "but the acceptance needs a proof from after the repair, so do not give it the old proof again"}
 }
 
 func (f acceptanceFacts) disruptions() Disruptions { return disruptionsOf(f.problems()) }
