@@ -86,7 +86,7 @@ The connector's Kafka credentials are never used.`, "",
 	flags.StringVar(&f.export, "export-missing", "", "write the missing records to this file as JSON lines; only you can read it")
 	flags.StringVar(&f.how.Groups, "groups", "", "also check the consumer groups whose whole names match this regular expression; '.*' checks all")
 	f.add(flags)
-	flags.BoolVar(&f.follow.on, "follow", false, "keep comparing new records, in rounds, until a round fails")
+	flags.BoolVar(&f.follow.on, "follow", false, "keep comparing the topics that are selected at the start, until a round fails")
 	flags.DurationVar(&f.follow.For, "for", 0, "with --follow, how long (default no limit)")
 	flags.Int64Var(&f.follow.BytesPerSecond, "bytes-per-second", 0, "the read limit for both clusters together (default no limit)")
 	return cmd
