@@ -60,7 +60,8 @@ func (w *watcher) prove(ctx context.Context) (*Proof, error) {
 		w.warnOfOtherFaults(ctx, p, now)
 	}
 	err = errors.Join(p.Disruptions.Err(), w.explain(ctx, p))
-	if p.RolledBack || now != nil && w.m.statusOf(now, w.plan).InService { // the usual steps include a rollback
+	isInService := now != nil && w.m.statusOf(now, w.plan).InService
+	if rollbackHasBegun := w.past.Plan(w.plan.Digest).RolledBack; rollbackHasBegun || isInService { // the usual steps include a rollback
 		err = hint.Next(err, "{run:status}")
 	}
 	return p, err

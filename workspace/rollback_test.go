@@ -1,8 +1,10 @@
 package workspace_test
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -43,6 +45,26 @@ func wantText(t *testing.T, got string, parts ...string) {
 		if !strings.Contains(got, part) {
 			t.Errorf("got %q, want %q in it", got, part)
 		}
+	}
+}
+
+func TestWatch_LeadsToTheStatusAfterAnInterruptedRollback(t *testing.T) {
+	t.Parallel()
+	s := newService(t, settest.Start(t), "orders")
+	s.Idle("orders")
+	_, err := s.open().Rollback(t.Context(), workspace.RollbackOptions{})
+	s.must(err)
+	path := filepath.Join(s.stateDir(), "journal.jsonl")
+	text, err := os.ReadFile(path)
+	s.must(err)
+	entries := slices.Collect(bytes.Lines(text))
+	s.must(os.WriteFile(path, slices.Concat(entries[:len(entries)-1]...), 0o600))
+	s.expect(migration.StageRollingBack, migration.ExitNoProgress, "rollback")
+	s.write("orders", 1)
+
+	_, err = s.open().Watch(t.Context(), workspace.WatchOptions{Within: time.Second})
+	if next := advice.Of(err).Command; !slices.Equal(next, []string{"status"}) {
+		t.Errorf("got the step %q after %v, want status", next, err)
 	}
 }
 

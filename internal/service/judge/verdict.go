@@ -530,7 +530,7 @@ func (j *judgement) judgeOutOfService() {
 		j.Next = step(cancel, "to create the connector again, unless the old job has been restarted: neither the copy nor its rollback can continue without it")
 	case phase == statetopic.Rollback && j.Record.Origin != "":
 		j.set(stage.RolledBack, "the connector was stopped for a rollback at %s, and the old job has not been given its offsets", since)
-		j.Next = step("", "finish the rollback where the state directory is; or cancel it with the update command")
+		j.Next = step("", "finish the rollback where the state directory is; or cancel it with the update command and --cancel-rollback")
 	case phase == statetopic.Rollback && j.Copying == Nothing:
 		j.set(stage.RolledBack, "the cutover was rolled back at %s, before the connector had started", since)
 		j.Next = step("", j.howToStartJob())
