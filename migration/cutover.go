@@ -247,13 +247,13 @@ func (c *cutover) check(ctx context.Context) (err error) {
 		return err
 	}
 	if c.req.Until == StageDrafted {
-		return c.endAtDraft()
+		return c.endAtDraft(ctx)
 	}
 	return nil
 }
 
 // endAtDraft ends a cutover that was asked only for a draft, or says why there is none.
-func (c *cutover) endAtDraft() error {
+func (c *cutover) endAtDraft(ctx context.Context) error {
 	switch {
 	case c.Draft != nil:
 		c.Stage = StageDrafted
@@ -263,6 +263,8 @@ func (c *cutover) endAtDraft() error {
 			"rehearse while the job runs, stop the job yourself, and then run the cutover")
 	case c.resumed:
 		return errors.New("there is no draft to make, because the connector has already been started: run the cutover to compare both clusters again")
+	case c.connectorRuns(ctx):
+		return hint.Next(fmt.Errorf("there is no draft to make, because the job has already stopped, and connector %s is running", c.m.connector), "{run:status}")
 	}
 	return errors.New("there is no draft to make, because the job has already stopped: run the cutover to finish it")
 }

@@ -45,6 +45,8 @@ func adviseCutover(ctx context.Context, again hint.Step, done *migration.Cutover
 	case done.Stage == migration.StageStarted && kind == hint.NotProven:
 		return hint.Next(err, "{run:cutover}, which repeats the proof and updates the report")
 	case copying && kind == hint.NoProgress: // the connector keeps running
+	case hasNothingToCutOver(done, err):
+		return err
 	case kind == hint.Misuse, hasOwnAdvice && !canceled:
 		return err
 	case canceled, errors.Is(err, migration.ErrOutcomeUnknown):
@@ -59,6 +61,11 @@ func adviseCutover(ctx context.Context, again hint.Step, done *migration.Cutover
 		return hint.Next(err, "{run:plan --replace}, after you fix the cause; then {run:cutover}")
 	}
 	return hint.Next(err, "%s, after you fix the cause", again)
+}
+
+// hasNothingToCutOver reports whether a cutover has found its connector running already, and refers to the status.
+func hasNothingToCutOver(done *migration.CutoverResult, err error) bool {
+	return done.Plan == nil && slices.Contains(hint.Of(err).Next.Step(), "status")
 }
 
 // haltedInDrain reports whether a cutover has stopped the job, and its drain has not finished in time.

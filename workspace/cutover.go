@@ -96,7 +96,7 @@ func (w *Workspace) draft(ctx context.Context) (_ *migration.Draft, err error) {
 		return w.draft(ctx)
 	}
 	switch {
-	case err != nil && done.Savepoint != "":
+	case err != nil && done.Savepoint != "" && !hasNothingToCutOver(done, err):
 		if step := continuation(w.history()); step != nil {
 			return nil, hint.Next(err, "%s, to continue the interrupted cutover", step)
 		}
