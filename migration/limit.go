@@ -33,6 +33,8 @@ const (
 	LimitResumed = proof.LimitResumed
 	// LimitRepaired means that the duplicates that a repair has caused are not counted.
 	LimitRepaired = proof.LimitRepaired
+	// LimitAdopted means that duplicates from before an adoption, or before the loss of the state topic, are not counted.
+	LimitAdopted = proof.LimitAdopted
 	// LimitDeletedStart means that retention removed Count offsets before they were compared.
 	LimitDeletedStart = proof.LimitDeletedStart
 	// LimitUnchecked means that a topic that was recreated after an earlier watch or round would go

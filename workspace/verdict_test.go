@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/advice"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
@@ -264,6 +266,31 @@ func TestWatch_ReportsWhatExpiresWhileTheConnectorIsStopped(t *testing.T) {
 	s.expire("orders", s.sourceEnd("orders"))
 	if _, err := s.open().Watch(t.Context(), workspace.WatchOptions{}); !errors.Is(err, migration.ErrProofFailed) {
 		t.Errorf("got %v, want the loss", err)
+	}
+}
+
+func TestWatch_SaysThatDuplicatesFromBeforeLostStateAreNotCounted(t *testing.T) {
+	s := newIdleClone(t)
+	s.loseStateTopic()
+	for _, fromStart := range []bool{false, true} {
+		p, err := s.open().Watch(t.Context(), workspace.WatchOptions{FromStart: fromStart})
+		s.must(err)
+		if want := (migration.Limit{Kind: migration.LimitAdopted}); !slices.Contains(p.Partitions[0].Limits, want) {
+			t.Errorf("with FromStart %t, got the limits %q, want %q among them", fromStart, p.Limits(), want)
+		}
+	}
+}
+
+func TestDryRun_LeadsToTheStatusIfTheConnectorHasReplacedTheJob(t *testing.T) {
+	s := newIdleClone(t)
+	for _, stateTopic := range []string{"kept", "lost"} {
+		if stateTopic == "lost" {
+			s.loseStateTopic()
+		}
+		_, err := s.open().DryRun(t.Context())
+		if next := advice.Of(err).Command; !slices.Equal(next, []string{"status"}) {
+			t.Errorf("with the state topic %s, got the step %q after %v, want status", stateTopic, next, err)
+		}
 	}
 }
 

@@ -394,7 +394,7 @@ func proofRemarks(done *workspace.CutoverResult) (sentences []string) {
 			sentences = append(sentences, fmt.Sprintf("In %s, %s.", p.Partitions[i].TopicPartition, p.Partitions[i].Reason))
 		}
 		if p.Foreign > 0 {
-			sentences = append(sentences, fmt.Sprintf("The target also has %s that another producer wrote.", english.Count(p.Foreign, "record")))
+			sentences = append(sentences, fmt.Sprintf("The target also has %s from another producer, or whose originals the source has deleted.", english.Count(p.Foreign, "record")))
 		}
 		if p.Lost > 0 {
 			sentences = append(sentences, fmt.Sprintf("A waiver allows the loss of %s.", english.Count(p.Lost, "expired offset")))

@@ -35,6 +35,7 @@ const (
 	LimitEqualRecords    LimitKind = "equal-records"
 	LimitResumed         LimitKind = "resumed"
 	LimitRepaired        LimitKind = "repaired"
+	LimitAdopted         LimitKind = "adopted"
 	LimitDeletedStart    LimitKind = "deleted-start"
 	LimitNotFound        LimitKind = "not-found"
 	LimitUnchecked       LimitKind = "unchecked-topic"
@@ -66,6 +67,8 @@ func (l Limit) String() string {
 		return english.Count(l.Count, "record") + " verified by an earlier run"
 	case LimitRepaired:
 		return "the duplicates of a repair are not counted"
+	case LimitAdopted:
+		return "duplicates from before the adoption or the loss of the state topic are not counted"
 	case LimitDeletedStart:
 		if l.Detail != "" {
 			return english.Phrase(l.Count, "source offset was", "source offsets were") + " not compared, " + l.Detail

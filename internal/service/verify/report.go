@@ -193,6 +193,9 @@ func (p *pass) provenReport(t *service.Topic, r proof.PartitionReport) proof.Par
 	if isRepaired {
 		r.Limits = append(slices.Clip(r.Limits), proof.Limit{Kind: proof.LimitRepaired})
 	}
+	if coversEarlierCopies := t.Progress.Reread || p.o.rereads(t); t.Adopted && coversEarlierCopies {
+		r.Limits = append(slices.Clip(r.Limits), proof.Limit{Kind: proof.LimitAdopted})
+	}
 	switch {
 	case uncompared > 0:
 		r.Outcome, r.Reason = proof.PartitionProven, DescribeUncompared(uncompared, t.IsForgotten)
