@@ -45,6 +45,7 @@ type world struct {
 
 	records           []kgo.Record
 	copied, committed int
+	secondDrainedAt   time.Time // if it is set, a commit covers the second partition from then on
 }
 
 func (w *world) must(err error) {
@@ -111,7 +112,11 @@ func (w *world) AwaitOffsets(context.Context, string, func([]connectrest.Offset)
 	if err != nil {
 		return nil, err
 	}
-	return connectrest.MirrorSourceWrites("east", map[offsetmap.TopicPartition]offsetmap.Write{orders: write})
+	writes := map[offsetmap.TopicPartition]offsetmap.Write{orders: write}
+	if !w.secondDrainedAt.IsZero() && w.now.After(w.secondDrainedAt) {
+		writes[offsetmap.TopicPartition{Topic: orders.Topic, Partition: 1}] = write
+	}
+	return connectrest.MirrorSourceWrites("east", writes)
 }
 
 // lag returns the lag of a running connector that no comparison has seen.
@@ -217,6 +222,16 @@ func TestMeasure_FindsAStuckPartitionOfASharedTopicWhileAnotherKeepsUp(t *testin
 	lag := w.lag(offsetmap.SharedTarget(orders.Topic))
 	if want := []offsetmap.TopicPartition{{Topic: orders.Topic, Partition: 1}}; !slices.Equal(lag.Waiting[Stuck], want) {
 		t.Errorf("got %+v, want only %v to be stuck", lag, want)
+	}
+}
+
+func TestMeasure_LetsATaskDrainOnePartitionOfASharedTopicAfterAnother(t *testing.T) {
+	w := startWorld(t, 24*time.Hour, time.Hour)
+	w.usesBoth = true
+	w.hideCopiesAfterAStall(1000)
+	w.secondDrainedAt = w.now.Add(2 * time.Minute)
+	if got := w.measure(offsetmap.SharedTarget(orders.Topic)); len(got) > 0 {
+		t.Errorf("got the waits %v, want none", got)
 	}
 }
 

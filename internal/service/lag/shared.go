@@ -50,7 +50,8 @@ func locate(ctx context.Context, s *service.Snapshot, q *Queue, target peek.Log)
 }
 
 // acrossCommits samples the late queues at Connect's commits, if only those can show their progress. No API shows the
-// workers' commit interval, so a rate needs two commits. It leaves out a queue if a commit shows that its records are copied.
+// workers' commit interval, so a rate needs two commits. A task drains one partition at a time, so once a
+// queue is drained, the others are returned only if none of them moves for another interval.
 func acrossCommits(ctx context.Context, s *service.Snapshot, late []*Queue) (changes []change) {
 	const pause = 2 * time.Second
 	late = collect.Without(late, func(q *Queue) bool { return !q.mayHideCopies || waited(s, q) < stuckAfter })
@@ -61,13 +62,22 @@ func acrossCommits(ctx context.Context, s *service.Snapshot, late []*Queue) (cha
 	var latest map[*Queue]statetopic.Backlog
 	atCommits := map[*Queue][]statetopic.Backlog{}
 	hasOneCommit := func(q *Queue) bool { return len(atCommits[q]) == 1 }
+	hasDrainedOne := false
 	for began := s.Now(); ; {
+		elapsed := s.Now().Sub(began)
 		now, err := committedBacklogs(ctx, s, late)
 		if err != nil {
 			late[0].err = err
 			return nil
 		}
-		late = slices.DeleteFunc(late, func(q *Queue) bool { return now[q].Next >= q.End })
+		waiting := collect.Without(late, func(q *Queue) bool { return now[q].Next >= q.End })
+		if len(waiting) < len(late) {
+			if len(waiting) == 0 || elapsed > commitInterval {
+				return nil
+			}
+			late = waiting
+			hasDrainedOne = true
+		}
 		for _, q := range late {
 			if latest != nil && now[q].Next != latest[q].Next {
 				atCommits[q] = append(atCommits[q], now[q])
@@ -75,10 +85,10 @@ func acrossCommits(ctx context.Context, s *service.Snapshot, late []*Queue) (cha
 		}
 		latest = now
 		limit := commitInterval
-		if slices.ContainsFunc(late, hasOneCommit) {
+		if hasDrainedOne || slices.ContainsFunc(late, hasOneCommit) {
 			limit = 2 * commitInterval
 		}
-		if len(late) == 0 || s.Now().Sub(began) >= limit {
+		if elapsed >= limit {
 			break
 		}
 		if s.Sleep(ctx, pause) != nil {
@@ -95,7 +105,10 @@ func acrossCommits(ctx context.Context, s *service.Snapshot, late []*Queue) (cha
 		}
 		changes = append(changes, c)
 	}
-	if !hasRate && trendOf(changes) == Shrinking { // a single commit may cover a much longer time
+	switch trend := trendOf(changes); {
+	case hasDrainedOne && trend != Stuck:
+		return nil
+	case !hasRate && trend == Shrinking: // a single commit may cover a much longer time
 		late[0].err = fmt.Errorf("the workers committed its offset less than twice in %s", 2*commitInterval)
 		return nil
 	}
