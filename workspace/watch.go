@@ -108,7 +108,8 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 		// The usual advice to wait longer is wrong, because no more records will arrive.
 		verdict = hint.Next(verdict, "{run:status}, which shows whether the connector is still stopped: the plan was rolled back")
 	}
-	if lacks := errors.Is(verdict, migration.ErrProofFailed) || errors.Is(verdict, migration.ErrProgressWithoutRecords); lacks && !proof.RolledBack && !slices.Contains(hint.Of(verdict).Next.Step(), "--repair") {
+	lacks := errors.Is(verdict, migration.ErrProofFailed) || errors.Is(verdict, migration.ErrProgressWithoutRecords)
+	if lacks && !w.history().Plan(proof.Plan).RolledBack && !slices.Contains(hint.Of(verdict).Next.Step(), "--repair") {
 		verdict = hint.Next(verdict, "{run:update --dry-run --repair}, to copy again what the target lacks")
 	}
 	return proof, verdict
