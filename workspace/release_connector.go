@@ -51,14 +51,6 @@ func (r Release) find(ctx context.Context, name string, d *Declaration, store *s
 	if l.stated != nil && recordOf(store, *l.stated) == nil { // a dry run may be saving its discovery
 		return known, nil
 	}
-	if !found && known.Adopted { // a Job may have called [Release.Save] since the store was read, and its discovery must stay
-		if err := store.Read(ctx); err != nil {
-			return known, explainDenied(err)
-		}
-		if _, isSaved, err := store.Discovered(key); isSaved || err != nil {
-			return r.find(ctx, name, d, store)
-		}
-	}
 	err = store.SaveDiscovered(ctx, key, known)
 	if err == nil && l.earlierKey != "" {
 		err = store.DeleteDiscovered(ctx, l.earlierKey)

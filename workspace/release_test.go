@@ -87,7 +87,11 @@ window: 100ms
 		release.Approved = func(string) bool { return store.SaveDiscovered(t.Context(), key, discovered) == nil }
 	}
 	declare("audit", "connector: {name: audit}")
-	err = release.Complete(t.Context(), "audit", path)
+	if err := release.Complete(t.Context(), "audit", path); err != nil {
+		t.Fatal(err)
+	}
+	release.Approved = nil
+	err = release.Complete(t.Context(), "audit", path) // the next round
 	if text, _ := os.ReadFile(path); err != nil || !strings.Contains(string(text), `"tasks.max": "1"`) {
 		t.Errorf("got %v, want the config that was saved meanwhile in\n%s", err, text)
 	}

@@ -9,6 +9,7 @@
 //	proven/KEY             the time at which most topics were last compared
 //	lease/ID               a claim of [Store.Lease], which keeps two updates apart
 //	discovered/KEY         a [Discovered], for a connector whose config is not in Git
+//	adopted/KEY            the same, taken from the running connector
 //	piece/ID/N             up to 256 KiB of a larger value, whose own key then has the list of these keys
 //
 // Earlier releases have stored partition/KEY/TOPIC/N, or the topics in progress/KEY. released.go converts those to ledgers.

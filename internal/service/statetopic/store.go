@@ -25,9 +25,8 @@ import (
 var ErrDenied = errors.New("this login may not use it")
 
 const (
-	recordPrefix     = "connector/"
-	leasePrefix      = "lease/"
-	discoveredPrefix = "discovered/"
+	recordPrefix = "connector/"
+	leasePrefix  = "lease/"
 
 	// requestTimeout limits one write, and the time for which a reading may make no progress.
 	requestTimeout = 20 * time.Second
@@ -293,46 +292,6 @@ func (s *Store) AllRecords() (all []Record) {
 		all = append(all, records...)
 	}
 	return all
-}
-
-// Discovered returns what was saved under a key, and reports whether there is anything.
-func (s *Store) Discovered(key string) (Discovered, bool, error) {
-	return load[Discovered](s, discoveredPrefix+key)
-}
-
-// AllDiscovered returns what was saved under each key. It leaves out what cannot be read.
-func (s *Store) AllDiscovered() map[string]Discovered {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	all := map[string]Discovered{}
-	for key, e := range s.entries {
-		if rest, isDiscovered := strings.CutPrefix(key, discoveredPrefix); isDiscovered {
-			if d, err := decode[Discovered](s, e); err == nil {
-				all[rest] = d
-			}
-		}
-	}
-	return all
-}
-
-// SaveDiscovered writes what was discovered, unless the key has that value.
-func (s *Store) SaveDiscovered(ctx context.Context, key string, d Discovered) error {
-	value, err := json.Marshal(d)
-	if err != nil {
-		return err
-	}
-	s.mu.Lock()
-	saved := s.entries[discoveredPrefix+key].value
-	s.mu.Unlock()
-	if bytes.Equal(saved, value) {
-		return nil
-	}
-	return s.write(ctx, discoveredPrefix+key, value)
-}
-
-// DeleteDiscovered removes what was saved under a key.
-func (s *Store) DeleteDiscovered(ctx context.Context, key string) error {
-	return s.write(ctx, discoveredPrefix+key, nil)
 }
 
 // SaveRecord writes a record, and creates the topic if needed.
