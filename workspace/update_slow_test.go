@@ -50,15 +50,7 @@ func TestUpdate_LosesNothingIfKilledAtAnyPoint(t *testing.T) {
 				s.edit(key, value)
 				draft := s.dryRun(migration.UpdatePending)
 				approval := migration.Approval{Digest: draft.Digest, By: "li"}
-				k := &killer{s: s, left: point, config: s.live()}
-				w := s.open(workspace.Options{Steps: append(slices.Clone(options.Steps), migration.WithClock(k.now, nil), migration.WithObserver(k))})
-				killed := make(chan struct{})
-				go func() {
-					defer close(killed)
-					_, err := w.Update(t.Context(), approval)
-					t.Errorf("the update was not killed at point %d: %v", point, err)
-				}()
-				<-killed
+				s.killUpdate(point, options, approval)
 
 				_, err := s.open(options).Update(t.Context(), approval)
 				secretIsGone := c.secret && point == 2 // the kill came after the first write
@@ -79,6 +71,36 @@ func TestUpdate_LosesNothingIfKilledAtAnyPoint(t *testing.T) {
 			s.CheckCopy("orders", s.Target, "orders")
 		})
 	}
+}
+
+func TestUpdate_DoesNotTakeUncommittedCopiesForABacklog(t *testing.T) {
+	t.Parallel()
+	s := newService(t, settest.Start(t), "orders")
+	s.Worker.Inject(connecttest.SilencePartition{Topic: "orders", Partition: 1})
+	s.edit("producer.override.linger.ms", "1")
+	approval := migration.Approval{Digest: s.dryRun(migration.UpdatePending).Digest, By: "li"}
+	s.killUpdate(2, impatient(), approval)
+	for range 2 { // the task has restarted before the second write, so it commits those records only after a minute
+		s.write("orders", 1000)
+		s.awaitTargetEnd(s.sourceEnd("orders"))
+	}
+
+	if _, err := s.open(impatient()).Update(t.Context(), approval); !errors.Is(err, migration.ErrNoProgress) {
+		t.Errorf("got %v, want the stall of the other partition", err)
+	}
+}
+
+// killUpdate runs an update up to one of the points that a killer counts.
+func (s *service) killUpdate(point int, options workspace.Options, approval migration.Approval) {
+	k := &killer{s: s, left: point, config: s.live()}
+	w := s.open(workspace.Options{Steps: append(slices.Clone(options.Steps), migration.WithClock(k.now, nil), migration.WithObserver(k))})
+	killed := make(chan struct{})
+	go func() {
+		defer close(killed)
+		_, err := w.Update(s.t.Context(), approval)
+		s.t.Errorf("the update was not killed at point %d: %v", point, err)
+	}()
+	<-killed
 }
 
 // A killer ends its goroutine after a number of journal entries and changes of the connector's config.

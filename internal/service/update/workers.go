@@ -323,9 +323,9 @@ func (u *updater) measureGrowth(ctx context.Context, g *growth) (request preflig
 	request = preflight.DeliveryRequest{
 		Isolation: service.IsolationOf(u.Live), TargetTopic: func(topic string) string { return targets[topic] },
 		SourceMayBeCompacted: compacted(ctx, u.Source, service.SourceNames(g.topics)), MayBeCompacted: compacted(ctx, u.Target, targetTopics),
-		From: map[offsetmap.TopicPartition]offsetmap.NextOffset{}, Ranges: ranges{},
+		From: map[offsetmap.TopicPartition]offsetmap.NextOffset{}, Ranges: source,
 	}
-	catchingUp := map[int]bool{} // by task
+	backlogEnds := map[offsetmap.TopicPartition]int64{} // of the partitions whose backlog seems to be shrinking
 	for _, t := range g.topics {
 		for _, partition := range t.SourceTopic.Partitions {
 			tp := t.SourceOf(partition)
@@ -346,17 +346,20 @@ func (u *updater) measureGrowth(ctx context.Context, g *growth) (request preflig
 				p.backlog -= grown
 				u.Copied = true
 			}
-			if task, assigned := u.taskOf[tp.String()]; assigned && p.times >= 2 && p.backlog > 0 && from < p.backlogEnd {
-				catchingUp[task] = true
+			request.From[tp] = service.Next(from)
+			if _, assigned := u.taskOf[tp.String()]; assigned && p.times >= 2 && p.backlog > 0 && from < p.backlogEnd {
+				backlogEnds[tp] = p.backlogEnd
 			}
 			if p.times < 2 && from < end && t.Replacement() == "" {
-				request.From[tp] = service.Next(from)
-				request.Ranges[tp] = source[tp]
 				request.Positions = append(request.Positions, offsetmap.Position{TopicPartition: tp, Next: service.Next(end)})
 			}
 		}
 	}
 	g.last = target
+	if len(request.Positions) == 0 {
+		return request, nil
+	}
+	catchingUp := u.tasksWithBacklog(ctx, request, backlogEnds)
 	request.Positions = slices.DeleteFunc(request.Positions, func(p offsetmap.Position) bool {
 		task, assigned := u.taskOf[p.TopicPartition.String()]
 		return assigned && catchingUp[task]
@@ -364,13 +367,39 @@ func (u *updater) measureGrowth(ctx context.Context, g *growth) (request preflig
 	return request, nil
 }
 
+// tasksWithBacklog returns the tasks that have not copied one of the backlogs yet. Connect's last commit may be
+// a minute old, so a backlog does not count if the target has the record after it.
+func (u *updater) tasksWithBacklog(ctx context.Context, request preflight.DeliveryRequest, backlogEnds map[offsetmap.TopicPartition]int64) map[int]bool {
+	request.Positions = nil
+	request.Running = true
+	for _, tp := range collect.KeysInOrder(backlogEnds) {
+		if end := backlogEnds[tp]; end < verify.ReadableEnd(u.Snapshot, request.Ranges[tp]) {
+			request.Positions = append(request.Positions, offsetmap.Position{TopicPartition: tp, Next: service.Next(end + 1)})
+		}
+	}
+	found := u.deliveries(ctx, request)
+	tasks := map[int]bool{}
+	for tp := range backlogEnds {
+		if found[tp].Outcome != preflight.Delivered {
+			tasks[u.taskOf[tp.String()]] = true
+		}
+	}
+	return tasks
+}
+
+// deliveries searches the target for the last records before the request's positions. It leaves out what it cannot read.
+func (u *updater) deliveries(ctx context.Context, request preflight.DeliveryRequest) map[offsetmap.TopicPartition]preflight.Delivery {
+	if u.Delivery == nil || len(request.Positions) == 0 {
+		return nil
+	}
+	found, _ := u.Delivery.Deliveries(ctx, request)
+	return found
+}
+
 // checkCopied returns an error unless the target has the last records of the partitions in the request. Connect's offsets
 // cannot show that: they are stored late, and never include a transaction marker at the end of a log.
 func (u *updater) checkCopied(ctx context.Context, request preflight.DeliveryRequest) error {
-	var found map[offsetmap.TopicPartition]preflight.Delivery
-	if u.Delivery != nil && len(request.Positions) > 0 {
-		found, _ = u.Delivery.Deliveries(ctx, request) // after a failure, the partitions keep waiting
-	}
+	found := u.deliveries(ctx, request)
 	var waiting english.ListBuilder
 	for _, p := range request.Positions {
 		if result := found[p.TopicPartition].Outcome; result != preflight.Delivered && result != preflight.NothingBefore {
