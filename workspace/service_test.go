@@ -489,6 +489,9 @@ func TestRepair_CopiesARecreatedTopicFromItsStart(t *testing.T) {
 			if status := s.expect(migration.StageFailed, migration.ExitProof, "update --dry-run --repair"); status.LastProof == "proven" {
 				t.Errorf("got the last proof %q, want it replaced", status.LastProof)
 			}
+			if _, err := s.open().Watch(t.Context(), workspace.WatchOptions{}); !errors.Is(err, migration.ErrProofFailed) {
+				t.Errorf("the watch gives %v, want the recreated topic", err)
+			}
 			if _, done := s.approve(repair); done.Proof.Copied < 500 {
 				t.Errorf("got the proof %+v, want every record of the source", done.Proof)
 			}

@@ -359,6 +359,9 @@ func (g *goal) extend(now time.Time) {
 // demand makes the ledgers require all that the comparison was to cover, whether it has found it or not.
 func (g *goal) demand(topics []*service.Topic, o Options) {
 	for _, t := range topics {
+		if t.SourceWasRecreated() { // the ledgers are those of the deleted topic
+			continue
+		}
 		for _, partition := range o.partitionsOf(t) {
 			at, tp := t.Partition(partition), t.SourceOf(partition)
 			end, isMeasured := g.ends[tp]
