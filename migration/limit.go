@@ -35,7 +35,7 @@ const (
 	LimitRepaired = proof.LimitRepaired
 	// LimitAdopted means that duplicates from before an adoption, or before the loss of the state topic, are not counted.
 	LimitAdopted = proof.LimitAdopted
-	// LimitDeletedStart means that retention removed Count offsets before they were compared.
+	// LimitDeletedStart means that Count of the source's first offsets were not compared, usually because retention had removed them.
 	LimitDeletedStart = proof.LimitDeletedStart
 	// LimitUnchecked means that a topic that was recreated after an earlier watch or round would go
 	// unnoticed. The brokers have no topic ids, and the records that could tell are gone.

@@ -178,6 +178,65 @@ func TestUpdate_DoesNotEndACopyWithABacklogFromBeforeItsAdoption(t *testing.T) {
 	}
 }
 
+// adoptAfter starts a copy whose first records have a fault, and adopts it.
+func adoptAfter(t *testing.T, fault func(connecttest.Record) connecttest.Fault) *service {
+	t.Helper()
+	s := newIdleClone(t)
+	first := s.sourceEnd("orders")
+	s.expire("orders", first)
+	var faults []*connecttest.Injected
+	for i := range int64(5) {
+		faults = append(faults, s.Worker.Inject(fault(connecttest.Record{Topic: "orders", Offset: first + i})))
+	}
+	s.write("orders", 10)
+	if _, err := s.open().Watch(t.Context(), workspace.WatchOptions{Within: time.Minute}); !errors.Is(err, migration.ErrProofFailed) {
+		t.Fatalf("got %v, want the fault", err)
+	}
+	for _, f := range faults {
+		f.Remove()
+	}
+	s.adoptAgain()
+	return s
+}
+
+func TestWatch_DoesNotProveFromTheStartIfAnAdoptedCopyLacksItsFirstRecords(t *testing.T) {
+	t.Parallel()
+	for name, fault := range map[string]func(connecttest.Record) connecttest.Fault{
+		"missing": func(r connecttest.Record) connecttest.Fault { return connecttest.DropRecord{Record: r} },
+		"altered": func(r connecttest.Record) connecttest.Fault { return connecttest.AlterRecord{Record: r} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := adoptAfter(t, fault)
+			first, fromStart := s.sourceEnd("orders")-10, workspace.WatchOptions{FromStart: true}
+			for range 2 {
+				_, err := s.open().Watch(t.Context(), fromStart)
+				if !errors.Is(err, migration.ErrNotProven) || !strings.Contains(err.Error(), "first 5 source offsets") {
+					t.Fatalf("got %v, want the first records named, and no proof", err)
+				}
+			}
+			s.write("orders", 1)
+			s.prove()
+
+			s.Edit(s.path, "\nconnector:", "\nconnector:\n  start: earliest")
+			if _, err := s.open().Watch(t.Context(), fromStart); !errors.Is(err, migration.ErrProofFailed) {
+				t.Fatalf("with the start in the files, got %v, want the fault", err)
+			}
+			s.wantRepairFrom(first)
+		})
+	}
+}
+
+func TestWatch_CountsTheFirstRecordsOfAnAdoptedCopyThatTheTargetHasDeleted(t *testing.T) {
+	s := newIdleClone(t)
+	s.must(s.Target.DeleteRecords("orders", 0, 3))
+	s.adoptAgain()
+	p, err := s.open().Watch(t.Context(), workspace.WatchOptions{FromStart: true})
+	s.must(err)
+	if !slices.ContainsFunc(p.Partitions[0].Limits, func(l migration.Limit) bool { return l.Kind == migration.LimitDeletedStart && l.Count == 3 }) {
+		t.Errorf("got the limits %q, want three offsets that were not compared", p.Limits())
+	}
+}
+
 func TestRepair_FindsATruncationFromBeforeTheAdoption(t *testing.T) {
 	s := newIdleClone(t)
 	end := s.sourceEnd("orders")

@@ -260,13 +260,13 @@ func (j *judgement) addVerified() {
 			"the watch command compares the earlier ones with --from-start", english.Few(topics), when)
 	}
 	if len(forgotten) > 0 {
-		j.say("the start of the copy of %s was lost with the state topic, so a proof covers only the records that were verified again", english.Few(forgotten))
+		j.say("the state topic does not have the start of the copy of %s, so a proof covers only the records that were verified again", english.Few(forgotten))
 	}
 	if beforeFirstCopy > 0 {
 		j.say("%s", verify.DescribeUncompared(beforeFirstCopy, true))
 	}
 	if len(reread) > 0 {
-		j.say("the copies of %s from before the adoption are verified as far as the source still had their records", english.Few(reread))
+		j.say("the records of %s from before the adoption were compared only from the first one that both clusters had", english.Few(reread))
 	}
 	if foreign > 0 && !j.Problems.Has(OtherWriter) {
 		j.say("the target has %s of another producer", english.Count(foreign, "record"))

@@ -18,7 +18,7 @@ import (
 // This file words the verdicts of the ledgers as reports. A report is proven only if its ledger is.
 
 // conclude returns the result of the pass. again has the reports of the earlier records, if those were compared again.
-func (p *pass) conclude(reports []proof.PartitionReport, again map[offsetmap.TopicPartition]proof.PartitionReport) *Result {
+func (p *pass) conclude(reports []proof.PartitionReport, again searchResults) *Result {
 	v := &Result{
 		Record: p.Record, Foreign: map[offsetmap.TopicPartition]Explanation{}, TopicIDs: map[string]offsetmap.TopicID{},
 		StaleOffsets: p.goal.staleOffsets, isDoubled: p.isDoubled, mayBeDoubled: p.mayBeDoubled, isLagging: p.isLagging,
@@ -29,13 +29,17 @@ func (p *pass) conclude(reports []proof.PartitionReport, again map[offsetmap.Top
 		if t.Replacement() != "" {
 			continue
 		}
-		if whole, found := again[r.Source]; found {
+		whole, isReread := again[r.Source]
+		if isReread {
 			whole.MustRepeat = whole.MustRepeat || r.MustRepeat
-			r = whole
+			r = whole.PartitionReport
 		}
 		reports[i] = p.withVerdict(t, r)
 		p.goal.keepExamples(&reports[i])
-		if _, found := again[r.Source]; found && !IsComplete(reports[i]) {
+		if whole.omitted > 0 && t.Adopted && !t.IsForgotten && IsComplete(reports[i]) { // after lost state, the ledger counts those offsets
+			reports[i] = p.withLateStart(reports[i], whole)
+		}
+		if isReread && !IsComplete(reports[i]) {
 			p.goal.rereading = true
 		}
 		v.Uncompared += t.Uncompared(partition)
@@ -48,6 +52,21 @@ func (p *pass) conclude(reports []proof.PartitionReport, again map[offsetmap.Top
 	}
 	v.Report = proof.Conclude(reports)
 	return v
+}
+
+// withLateStart adds to a complete report that an adopted copy begins after the source's first records. Only its owner
+// knows whether that is a loss, so the ledger has no fault, but a comparison from the start does not prove the copy.
+func (p *pass) withLateStart(r proof.PartitionReport, whole searchResult) proof.PartitionReport {
+	if !whole.lacksCopies || !p.o.FromStart {
+		r.Limits = append(slices.Clip(r.Limits), proof.Limit{Kind: proof.LimitDeletedStart, Count: whole.omitted, Detail: beforeFirstCopy})
+		return r
+	}
+	r.Outcome = proof.PartitionUnprovable
+	r.Reason = "the target has no unaltered copies of the first " + english.Count(whole.omitted, "source offset") + ", which is right only if the copy began later"
+	if p.MustExist {
+		r.Reason += ". Otherwise set connector.start to earliest, and compare from the start again, so that a repair can copy them"
+	}
+	return r
 }
 
 // gapsOfDeleted reports the gaps that no waiver has accepted, in the topics that the source has deleted.
@@ -141,7 +160,8 @@ func (p *pass) withVerdict(t *service.Topic, r proof.PartitionReport) proof.Part
 	if r.Outcome != proof.PartitionUnprovable {
 		r.Counts.Older = 0
 	}
-	if first := cmp.Or(t.Repaired[partition].FirstCopy, at.FirstCopy); first != nil && !hasEarlyCopies {
+	precedesAdoption := t.Adopted && p.o.rereads(t)
+	if first := cmp.Or(t.Repaired[partition].FirstCopy, at.FirstCopy); first != nil && !hasEarlyCopies && !precedesAdoption {
 		r.First.Source = service.Next(*first)
 	}
 	return r
@@ -213,7 +233,7 @@ func (p *pass) provenReport(t *service.Topic, r proof.PartitionReport) proof.Par
 	return r
 }
 
-// beforeFirstCopy says which offsets are not compared after the state was lost.
+// beforeFirstCopy says which offsets are not compared if the start of a copy is not known.
 const beforeFirstCopy = "before the first record that both clusters have"
 
 // DescribeUncompared words a count of [ledger.Uncompared] offsets.

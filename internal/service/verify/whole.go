@@ -60,7 +60,7 @@ func (p *pass) open(ctx context.Context, within time.Duration) error {
 		if err != nil {
 			return err
 		}
-		searches = slices.DeleteFunc(searches, func(s search) bool { return p.openFound(s, found[s.topic.SourceOf(s.partition)]) })
+		searches = slices.DeleteFunc(searches, func(s search) bool { return p.openFound(s, found[s.topic.SourceOf(s.partition)].PartitionReport) })
 		if within <= searchTime {
 			break
 		}
@@ -127,11 +127,21 @@ type search struct {
 	copied int64
 }
 
-// findStarts makes the searches. Each report begins at the first copy that was found, because the source's earlier records need none.
-func (p *pass) findStarts(ctx context.Context, searches []search, within time.Duration) (map[offsetmap.TopicPartition]proof.PartitionReport, error) {
+// A searchResult has the report of the records from the first copy on.
+type searchResult struct {
+	proof.PartitionReport
+	// omitted counts the earlier source offsets. lacksCopies says that the target's retention does not explain them.
+	omitted     int64
+	lacksCopies bool
+}
+
+type searchResults = map[offsetmap.TopicPartition]searchResult
+
+// findStarts makes the searches.
+func (p *pass) findStarts(ctx context.Context, searches []search, within time.Duration) (searchResults, error) {
 	reader := *p // a search is no part of the pass's progress
 	reader.o = Options{Pace: p.o.Pace, Progress: p.o.Progress}
-	found := map[offsetmap.TopicPartition]proof.PartitionReport{}
+	found := searchResults{}
 	for len(searches) > 0 {
 		var due []proof.Partition
 		bySource := map[offsetmap.TopicPartition]search{}
@@ -147,12 +157,17 @@ func (p *pass) findStarts(ctx context.Context, searches []search, within time.Du
 		searches = nil
 		for _, r := range reports {
 			s := bySource[r.Source]
-			found[r.Source] = withEarlierCopies(r, s.copied)
+			result := found[r.Source]
+			result.PartitionReport = withEarlierCopies(r, s.copied)
 			later := s.laterStart(r)
 			if first := p.firstLacking(r); slices.Contains(s.topic.Repaired[s.partition].Skipped, first) { // it would make a later repair's copies look reordered
 				later = statetopic.Position{Source: first + 1, Target: s.from.Target}
 				s.copied += Count(ctx, p.Snapshot, r.Source, s.from.Source, first)
+			} else {
+				result.omitted += later.Source - s.from.Source
+				result.lacksCopies = result.lacksCopies || first >= 0 && first < later.Source
 			}
+			found[r.Source] = result
 			if later != s.from {
 				s.from = later
 				searches = append(searches, s)
@@ -206,7 +221,7 @@ func (p *pass) wholeOf(t *service.Topic, partition int32) search {
 	_, targetEnd := p.ends(t, partition)
 	s.from.Source = min(max(began.Source, service.ValueOf(p.source[t.SourceOf(partition)].Start)), s.end)
 	s.from.Target = min(began.Target, targetEnd)
-	if at := t.Partition(partition); !isKnown {
+	if at := t.Partition(partition); !isKnown && p.Start != service.Earliest {
 		s.latest = min(at.Base.Source, *cmp.Or(at.FirstCopy, &at.Base.Source))
 		if !t.IsForgotten {
 			s.latest = min(s.latest, at.Ledger.Owed())
@@ -216,7 +231,7 @@ func (p *pass) wholeOf(t *service.Topic, partition int32) search {
 }
 
 // reread compares the chosen topics again from their start, for as long as that makes progress.
-func (p *pass) reread(ctx context.Context) (map[offsetmap.TopicPartition]proof.PartitionReport, error) {
+func (p *pass) reread(ctx context.Context) (searchResults, error) {
 	var searches []search
 	for _, t := range p.topics {
 		for _, partition := range p.o.partitionsOf(t) {
@@ -227,7 +242,8 @@ func (p *pass) reread(ctx context.Context) (map[offsetmap.TopicPartition]proof.P
 	}
 	found, err := p.findStarts(ctx, searches, longestPass)
 	settled := map[string]int{}
-	for _, r := range found {
+	for _, result := range found {
+		r := result.PartitionReport
 		p.noteWhole(ctx, p.byName[r.Source.Topic], r)
 		if isSettled(r) || IsFault(r) {
 			settled[r.Source.Topic]++
