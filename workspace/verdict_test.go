@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"regexp"
 	"slices"
@@ -234,6 +235,26 @@ func TestWatch_CountsTheFirstRecordsOfAnAdoptedCopyThatTheTargetHasDeleted(t *te
 	s.must(err)
 	if !slices.ContainsFunc(p.Partitions[0].Limits, func(l migration.Limit) bool { return l.Kind == migration.LimitDeletedStart && l.Count == 3 }) {
 		t.Errorf("got the limits %q, want three offsets that were not compared", p.Limits())
+	}
+}
+
+func TestRepair_WarnsOfTheConfigIfCopiesAreAltered(t *testing.T) {
+	s := newIdleClone(t)
+	const converter = "org.apache.kafka.connect.storage.SimpleHeaderConverter"
+	s.changeByHand("header.converter", converter)
+	s.edit("header.converter", converter)
+	s.adoptAgain()
+	s.Worker.Inject(connecttest.AlterRecord{Record: connecttest.Record{Topic: "orders", Offset: s.sourceEnd("orders") + 1}})
+	s.write("orders", 3)
+	s.awaitTargetEnd(s.sourceEnd("orders"))
+
+	var log strings.Builder
+	options := s.Set.Options
+	options.Logger = slog.New(slog.NewTextHandler(&log, nil))
+	draft, err := s.open(options).UpdateWith(t.Context(), repair)
+	s.must(err)
+	if len(draft.Rewinds) != 1 || !strings.Contains(log.String(), "header.converter") {
+		t.Errorf("got the rewinds %+v and the log %q, want one rewind and a warning of the converter", draft.Rewinds, &log)
 	}
 }
 

@@ -239,8 +239,15 @@ var (
 // checkConfig runs the checks of package preflight and the caller's own on the wanted config. It lets a connector be
 // stopped or ended whatever they would find.
 func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) {
+	if u.State == statetopic.Absent {
+		return nil, nil
+	}
 	changes := len(u.Keys)+len(u.Drift) > 0 || u.does(Create, Start, Adopt)
-	if !changes || u.State == statetopic.Absent {
+	mayAlterAgain := slices.ContainsFunc(u.Rewinds, func(r Rewind) bool { return r.hasAltered })
+	if changes && u.isNew || u.does(Adopt) || mayAlterAgain {
+		u.warnOfConfig(ctx)
+	}
+	if !changes {
 		return nil, nil
 	}
 	probe := u.Probe
@@ -267,9 +274,6 @@ func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) 
 		facts.Resource = &fact
 	}
 
-	if u.isNew || u.does(Adopt) {
-		u.warnOfConfig(ctx)
-	}
 	approved := u.approved()
 	if u.isNew {
 		approved = u.After
@@ -330,7 +334,7 @@ func (u *updater) targetsToCreate() (targets []string) {
 }
 
 // warnOfConfig reports the faults of a config that no cutover has checked. Those that would block a change are only
-// warnings in an adoption, because the connector runs with them already.
+// warnings in an adoption or a repair, because the connector runs with them already.
 func (u *updater) warnOfConfig(ctx context.Context) {
 	for _, f := range preflight.Lint(u.wanted, preflight.LintOptions{Version: u.Version, Mirror: true}) {
 		isFault := f.Severity == offsetmap.Warn || f.Severity == offsetmap.Block && !u.isNew

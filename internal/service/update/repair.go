@@ -39,6 +39,8 @@ type Rewind struct {
 	staleKeys int64
 	// staleOffsets has the first target offsets of such keys, including those that an earlier waiver has accepted.
 	staleOffsets []int64
+	// hasAltered says that some of the copies differ from their originals.
+	hasAltered bool
 	// identity says what is repaired. Unlike To, it does not change as records are copied or expire.
 	identity string
 }
@@ -234,6 +236,7 @@ func (u *updater) rewindOf(ctx context.Context, t *service.Topic, partition int3
 	at := t.Partition(partition)
 	plan := at.Ledger.Plan(service.ValueOf(log.Start), service.ValueOf(log.End))
 	r := Rewind{TopicPartition: t.SourceOf(partition), To: plan.To, Reason: at.Fault().Detail, Lost: plan.Earlier + plan.Stale, staleKeys: plan.Stale}
+	r.hasAltered = at.Fault().Altered > 0
 	r.identity = fmt.Sprint(r.TopicPartition, at.Ledger.Repairs(), t.SourceTopic.ID)
 	if len(at.Ledger.Ranges(ledger.Missing)) > 0 { // the position then stays, while the first missing record moves with the cleaner
 		r.identity += fmt.Sprint(" ", at.Ledger.Position().Source)
