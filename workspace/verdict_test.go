@@ -179,27 +179,6 @@ func TestUpdate_DoesNotEndACopyWithABacklogFromBeforeItsAdoption(t *testing.T) {
 	}
 }
 
-// adoptAfter starts a copy whose first records have a fault, and adopts it.
-func adoptAfter(t *testing.T, fault func(connecttest.Record) connecttest.Fault) *service {
-	t.Helper()
-	s := newIdleClone(t)
-	first := s.sourceEnd("orders")
-	s.expire("orders", first)
-	var faults []*connecttest.Injected
-	for i := range int64(5) {
-		faults = append(faults, s.Worker.Inject(fault(connecttest.Record{Topic: "orders", Offset: first + i})))
-	}
-	s.write("orders", 10)
-	if _, err := s.open().Watch(t.Context(), workspace.WatchOptions{Within: time.Minute}); !errors.Is(err, migration.ErrProofFailed) {
-		t.Fatalf("got %v, want the fault", err)
-	}
-	for _, f := range faults {
-		f.Remove()
-	}
-	s.adoptAgain()
-	return s
-}
-
 func TestWatch_DoesNotProveFromTheStartIfAnAdoptedCopyLacksItsFirstRecords(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]func(connecttest.Record) connecttest.Fault{
@@ -207,8 +186,12 @@ func TestWatch_DoesNotProveFromTheStartIfAnAdoptedCopyLacksItsFirstRecords(t *te
 		"altered": func(r connecttest.Record) connecttest.Fault { return connecttest.AlterRecord{Record: r} },
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := adoptAfter(t, fault)
-			first, fromStart := s.sourceEnd("orders")-10, workspace.WatchOptions{FromStart: true}
+			s := newClone(t)
+			s.Idle("orders")
+			first := s.damageFirstRecords(5, fault)
+			s.adoptAgain()
+
+			fromStart := workspace.WatchOptions{FromStart: true}
 			for range 2 {
 				_, err := s.open().Watch(t.Context(), fromStart)
 				if !errors.Is(err, migration.ErrNotProven) || !strings.Contains(err.Error(), "first 5 source offsets") {
@@ -225,6 +208,25 @@ func TestWatch_DoesNotProveFromTheStartIfAnAdoptedCopyLacksItsFirstRecords(t *te
 			s.wantRepairFrom(first)
 		})
 	}
+}
+
+// damageFirstRecords leaves only new records in partition 0 of the source, and gives the first n copies a fault. It returns the first offset.
+func (s *service) damageFirstRecords(n int64, fault func(connecttest.Record) connecttest.Fault) int64 {
+	s.prove()
+	first := s.sourceEnd("orders")
+	s.expire("orders", first)
+	var faults []*connecttest.Injected
+	for i := range n {
+		faults = append(faults, s.Worker.Inject(fault(connecttest.Record{Topic: "orders", Offset: first + i})))
+	}
+	s.write("orders", 2*int(n))
+	if _, err := s.open().Watch(s.t.Context(), workspace.WatchOptions{Within: time.Minute}); !errors.Is(err, migration.ErrProofFailed) {
+		s.t.Fatalf("got %v, want the fault", err)
+	}
+	for _, f := range faults {
+		f.Remove()
+	}
+	return first
 }
 
 func TestWatch_CountsTheFirstRecordsOfAnAdoptedCopyThatTheTargetHasDeleted(t *testing.T) {
