@@ -201,11 +201,16 @@ func TestWatch_DoesNotProveFromTheStartIfAnAdoptedCopyLacksItsFirstRecords(t *te
 			s.write("orders", 1)
 			s.prove()
 
-			s.Edit(s.path, "\nconnector:", "\nconnector:\n  start: earliest")
+			s.Edit(s.path, "\nconnector:", "\nconnector:\n  start: latest")
+			s.wantFirstOffsetsLeftOut(5)
+			s.Edit(s.path, "start: latest", "start: earliest")
 			if _, err := s.open().Watch(t.Context(), fromStart); !errors.Is(err, migration.ErrProofFailed) {
 				t.Fatalf("with the start in the files, got %v, want the fault", err)
 			}
 			s.wantRepairFrom(first)
+			s.Edit(s.path, "\n  start: earliest", "")
+			_, err := s.open().Watch(t.Context(), fromStart)
+			s.must(err)
 		})
 	}
 }
@@ -233,10 +238,16 @@ func TestWatch_CountsTheFirstRecordsOfAnAdoptedCopyThatTheTargetHasDeleted(t *te
 	s := newIdleClone(t)
 	s.must(s.Target.DeleteRecords("orders", 0, 3))
 	s.adoptAgain()
-	p, err := s.open().Watch(t.Context(), workspace.WatchOptions{FromStart: true})
+	s.wantFirstOffsetsLeftOut(3)
+}
+
+// wantFirstOffsetsLeftOut requires a proof from the start that counts n offsets of partition 0 as not compared.
+func (s *service) wantFirstOffsetsLeftOut(n int64) {
+	s.t.Helper()
+	p, err := s.open().Watch(s.t.Context(), workspace.WatchOptions{FromStart: true})
 	s.must(err)
-	if !slices.ContainsFunc(p.Partitions[0].Limits, func(l migration.Limit) bool { return l.Kind == migration.LimitDeletedStart && l.Count == 3 }) {
-		t.Errorf("got the limits %q, want three offsets that were not compared", p.Limits())
+	if !slices.ContainsFunc(p.Partitions[0].Limits, func(l migration.Limit) bool { return l.Kind == migration.LimitDeletedStart && l.Count == n }) {
+		s.t.Errorf("got the limits %q, want %d offsets that were not compared", p.Limits(), n)
 	}
 }
 
