@@ -399,6 +399,10 @@ func (o *operator) expireState() {
 	o.site.watcher.stop()
 	expire()
 	o.site.restartWatcher("--apply")
+	o.awaitRounds(2)
+	for _, name := range []string{"clicks", "orders", "payments", "sensors"} { // they are adopted first, one at a time
+		o.awaitSeries(fmt.Sprintf("absent(flinkmm2_update_pending{migration=%q} > 0)", name))
+	}
 	o.awaitAlert("visits", "MirrorUpdatePending")
 	if status, err := o.site.connect.Status(o.T.Context(), "visits"); err == nil && len(status.Tasks) > 0 {
 		o.T.Fatal("the connector was started without an approval")
