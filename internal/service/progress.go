@@ -58,7 +58,7 @@ func (t *Topic) opened(partition int32) (at statetopic.PartitionProgress) {
 	if began := repaired.Began; repaired.Count > 0 && began != nil && *began != start {
 		start, epochs = *began, statetopic.LeaderEpochs{}
 	}
-	isNew := t.beginsAtZero
+	isNew := t.beginsAtZero || t.OlderPartitions > 0 && int(partition) >= t.OlderPartitions
 	if t.Adopted {
 		isNew = t.Progress.Adopted > 0 && int(partition) >= t.Progress.Adopted
 	}

@@ -111,6 +111,9 @@ type Topic struct {
 	Epoch string `json:"epoch"`
 	// Start has the first offsets of the copy. A partition that it lacks is copied from its first record.
 	Start map[int32]Position `json:"start,omitempty"`
+	// OlderPartitions counts the partitions of a topic that was approved while it was copied already, and so has no Start.
+	// All the records of a later partition need copies.
+	OlderPartitions int `json:"olderPartitions,omitempty"`
 	// StartEpochs show a truncation below Start, even if no comparison has been made from there.
 	StartEpochs map[int32]LeaderEpochs `json:"startEpochs,omitempty"`
 	// Repaired has the partitions whose Start a repair has replaced.

@@ -212,7 +212,9 @@ func (u *updater) recordAdded(ctx context.Context) error {
 	sourceEpochs, targetEpochs := verify.LeaderEpochs(ctx, u.Source, service.SourceNames(topics)), verify.LeaderEpochs(ctx, u.Target, service.TargetNames(topics))
 	for _, t := range topics {
 		recorded := statetopic.Topic{Target: t.Target, ID: t.SourceTopic.ID, TargetID: t.TargetTopic.ID, Epoch: u.Digest, Removed: !u.isNew}
-		if alreadyCopied := u.Exists && u.SelectionOf(u.Live).Copies(t.Name); !alreadyCopied {
+		if alreadyCopied := u.Exists && u.SelectionOf(u.Live).Copies(t.Name); alreadyCopied {
+			recorded.OlderPartitions = len(t.SourceTopic.Partitions)
+		} else {
 			recorded.Start = map[int32]statetopic.Position{}
 			for _, partition := range t.SourceTopic.Partitions {
 				recorded.Start[partition] = statetopic.Position{Source: starts[t.SourceOf(partition)], Target: targets[t.TargetOf(partition)]}

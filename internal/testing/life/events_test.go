@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -313,11 +314,15 @@ func (l *life) changeConfigByHand() bool {
 		key = "topics"
 		value = strings.Join(toggled(live.topics, pick(l, allTopics[1:]...)), ",")
 	}
-	l.note("by hand: %s=%s", key, value)
-	live.config[key] = value
-	_, err := l.connect.ReplaceConfig(l.ctx, connector, live.config)
-	l.must(err)
+	l.setByHand(live.config, key, value)
 	return true
+}
+
+func (l *life) setByHand(config connectrest.Config, key, value string) {
+	l.note("by hand: %s=%s", key, value)
+	config[key] = value
+	_, err := l.connect.ReplaceConfig(l.ctx, connector, config)
+	l.must(err)
 }
 
 func (l *life) changeStateByHand() bool {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -94,6 +95,18 @@ func TestWatch_ReportsTheExpiredStartOfANewPartition(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestWatch_ReportsTheExpiredStartOfANewPartitionOfATopicThatWasAddedByHand(t *testing.T) {
+	withEvents(t, earliestSeed, func(l *life) {
+		c := l.files()
+		c.topics = toggled(c.topics, "refunds")
+		l.commit(c)
+		l.setByHand(l.live().config, "topics", strings.Join(c.topics, ","))
+		l.pass()
+		l.must(l.update(migration.UpdateOptions{}, &process{}))
+		l.loseStartOfNewPartition("refunds", true)
+	})
 }
 
 // expireUncompared lets copied records expire before a comparison. A later record of their partition is then lost and repaired.
