@@ -54,7 +54,7 @@ func locate(ctx context.Context, s *service.Snapshot, q *Queue, target peek.Log)
 // queue is drained, the others are returned only if none of them moves for another interval.
 func acrossCommits(ctx context.Context, s *service.Snapshot, late []*Queue) (changes []change) {
 	const pause = 2 * time.Second
-	late = collect.Without(late, func(q *Queue) bool { return !q.mayHideCopies || waited(s, q) < stuckAfter })
+	late = collect.Without(late, func(q *Queue) bool { return !q.mayHideCopies && !q.seemsSlow || waited(s, q) < stuckAfter })
 	if len(late) == 0 {
 		return nil
 	}

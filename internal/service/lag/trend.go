@@ -159,6 +159,7 @@ func sampleTwice(ctx context.Context, s *service.Snapshot, late []*Queue) (chang
 			if !mayHaveMoved(q, now) {
 				changes = append(changes, change{q, q.Backlog, now.Backlog, waited(s, q)})
 			}
+			q.seemsSlow = !q.shared && grows(now.Target-q.Target, now.End-q.End)
 			return false
 		})
 	}
@@ -200,13 +201,12 @@ func trendOf(changes []change) Wait {
 		written += c.now.End - c.before.End
 		waited = max(waited, c.waited)
 	}
-	grows := float64(copied) < float64(written)*(1-rateNoise)
 	switch {
 	case copied == 0 && waited >= stuckAfter:
 		return Stuck
-	case grows && waited >= longestBurst:
+	case grows(copied, written) && waited >= longestBurst:
 		return Growing
-	case grows:
+	case grows(copied, written):
 		return Delayed
 	case copied > written:
 		return Shrinking
@@ -214,6 +214,9 @@ func trendOf(changes []change) Wait {
 		return 0
 	}
 }
+
+// grows reports whether a backlog grows at these rates.
+func grows(copied, written int64) bool { return float64(copied) < float64(written)*(1-rateNoise) }
 
 // NoteBacklogs saves a sample of the late queues after a comparison, so that a status sees their trend over minutes, and need not wait.
 func NoteBacklogs(ctx context.Context, s *service.Snapshot, topics []*service.Topic) {

@@ -558,3 +558,14 @@ func TestStatus_ReportsALagThatGrowsAgain(t *testing.T) {
 		}
 	})
 }
+
+// Neither timestamps nor a comparison show the progress of this copy, so only Connect's commits do.
+func TestStatus_ReportsAGrowingLagOnOldBrokersBeforeAnyComparison(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		liveOn(t, true, earliestSeed, func(l *life) {
+			if !l.slowDown() {
+				l.t.Fatal("the connector has not caught up")
+			}
+		})
+	})
+}
