@@ -28,7 +28,7 @@ was killed in its pause, the next command continues it, and the exit status is 3
 After the start, status needs no state directory. For each topic, it finds out what copies
 it, how far behind it is, and what the comparisons have verified. "Proven" has the time of the
 last comparison. The lag is the age of the oldest record that is not copied yet, by its
-timestamp. If records wait, status takes up to five seconds to see whether they move.
+timestamp. If records wait, status takes seconds, rarely minutes, to see whether they move.
 
 During the rollback window, it also shows two kinds of deadline, each with its cause: until when the plan can be
 started without losing records, and until when each rollback method works. A deadline

@@ -34,7 +34,8 @@ type Status struct {
 	Verdict
 }
 
-// Read returns the present state. If records wait for longer than usual, it may take five seconds to see whether they move.
+// Read returns the present state. If records wait for longer than usual, it takes five seconds to see whether they move,
+// or up to two of Connect's commit intervals if only the commits show that.
 func Read(ctx context.Context, c *service.Connector) (*Status, error) { return judged(ctx, c, true) }
 
 // Health is [Read] without the lag.

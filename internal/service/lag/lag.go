@@ -106,8 +106,6 @@ type Queue struct {
 	shared bool
 	// mayHideCopies says that the queue or its shared target is too long to be searched for copies.
 	mayHideCopies bool
-	// seemsSlow says that the target has received fewer offsets than the source. Markers and aborted records can explain that.
-	seemsSlow bool
 	// transactional says that the target also grows by markers and aborted records.
 	transactional bool
 	// copiedUntil is the target's largest timestamp, if Next comes from that.

@@ -52,9 +52,15 @@ func locate(ctx context.Context, s *service.Snapshot, q *Queue, target peek.Log)
 // acrossCommits samples the late queues at Connect's commits, if only those can show their progress. No API shows the
 // workers' commit interval, so a rate needs two commits. A task drains one partition at a time, so once a
 // queue is drained, the others are returned only if none of them moves for another interval.
-func acrossCommits(ctx context.Context, s *service.Snapshot, late []*Queue) (changes []change) {
+//
+// A target that is not shared is sampled only if it seems to grow more slowly than its source. That alone
+// shows no lag, because the source's offsets include markers and aborted records.
+func acrossCommits(ctx context.Context, s *service.Snapshot, late []*Queue, seemsSlow bool) (changes []change) {
 	const pause = 2 * time.Second
-	late = collect.Without(late, func(q *Queue) bool { return !q.mayHideCopies && !q.seemsSlow || waited(s, q) < stuckAfter })
+	late = collect.Without(late, func(q *Queue) bool {
+		isUnclear := q.mayHideCopies || !q.shared && seemsSlow
+		return !isUnclear || waited(s, q) < stuckAfter
+	})
 	if len(late) == 0 {
 		return nil
 	}
@@ -102,6 +108,8 @@ func acrossCommits(ctx context.Context, s *service.Snapshot, late []*Queue) (cha
 			c.before = all[0]
 			c.now = all[len(all)-1]
 			hasRate = true
+		} else if !q.shared { // its target has grown, so it is not stuck
+			continue
 		}
 		changes = append(changes, c)
 	}

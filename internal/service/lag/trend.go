@@ -140,6 +140,7 @@ func sampleTwice(ctx context.Context, s *service.Snapshot, late []*Queue) (chang
 		}
 		changes = nil
 	}
+	var arrived, written int64 // between the samples, on the targets that are not shared and on their sources
 	for _, pause := range []time.Duration{time.Second, 4 * time.Second} {
 		if len(late) == 0 || s.Sleep(ctx, pause) != nil {
 			return nil
@@ -149,7 +150,7 @@ func sampleTwice(ctx context.Context, s *service.Snapshot, late []*Queue) (chang
 		for _, q := range queues(ctx, s, topics, Read(ctx, s.Connector, topics)) {
 			later[q.TopicPartition] = q
 		}
-		changes = nil
+		changes, arrived, written = nil, 0, 0
 		late = slices.DeleteFunc(late, func(q *Queue) bool {
 			now, waits := later[q.TopicPartition]
 			if !waits || now.hidden || now.Next >= q.End { // before a transaction, the connector has copied all that it can read
@@ -159,12 +160,15 @@ func sampleTwice(ctx context.Context, s *service.Snapshot, late []*Queue) (chang
 			if !mayHaveMoved(q, now) {
 				changes = append(changes, change{q, q.Backlog, now.Backlog, waited(s, q)})
 			}
-			q.seemsSlow = !q.shared && grows(now.Target-q.Target, now.End-q.End)
+			if !q.shared {
+				arrived += now.Target - q.Target
+				written += now.End - q.End
+			}
 			return false
 		})
 	}
 	if len(changes) == 0 {
-		return acrossCommits(ctx, s, late)
+		return acrossCommits(ctx, s, late, grows(arrived, written))
 	}
 	return changes
 }

@@ -111,8 +111,8 @@ type Topic struct {
 	Epoch string `json:"epoch"`
 	// Start has the first offsets of the copy. A partition that it lacks is copied from its first record.
 	Start map[int32]Position `json:"start,omitempty"`
-	// OlderPartitions counts the partitions of a topic that was approved while it was copied already, and so has no Start.
-	// All the records of a later partition need copies.
+	// OlderPartitions is the number of partitions at the approval of a topic that the connector was copying already.
+	// Such a topic has no Start, but each later partition is copied from its first record.
 	OlderPartitions int `json:"olderPartitions,omitempty"`
 	// StartEpochs show a truncation below Start, even if no comparison has been made from there.
 	StartEpochs map[int32]LeaderEpochs `json:"startEpochs,omitempty"`

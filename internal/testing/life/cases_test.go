@@ -562,10 +562,25 @@ func TestStatus_ReportsALagThatGrowsAgain(t *testing.T) {
 // Neither timestamps nor a comparison show the progress of this copy, so only Connect's commits do.
 func TestStatus_ReportsAGrowingLagOnOldBrokersBeforeAnyComparison(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		liveOn(t, true, earliestSeed, func(l *life) {
+		liveOn(t, servers{oldBrokers: true}, earliestSeed, func(l *life) {
 			if !l.slowDown() {
 				l.t.Fatal("the connector has not caught up")
 			}
+		})
+	})
+}
+
+func TestStatus_DoesNotTakeRareCommitsForAStall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		liveOn(t, servers{oldBrokers: true, flushInterval: 10 * time.Minute}, earliestSeed, func(l *life) {
+			l.brake.on.Store(true)
+			defer l.brake.on.Store(false)
+			l.underLoad(allTopics[:1], func() {
+				time.Sleep(3 * time.Minute)
+				if s := l.status(); s.Err() != nil || !s.LagIsUpperBound {
+					l.t.Errorf("the status says %q, want only an upper bound of the lag", s.Why)
+				}
+			})
 		})
 	})
 }

@@ -61,7 +61,7 @@ func TestLife_HintsKeepTheCopyWholeAndVerdictsTrue(t *testing.T) {
 			stuck := time.AfterFunc(longestLife, func() { panic(fmt.Sprintf("the life with seed %d is stuck", seed)) })
 			defer stuck.Stop()
 			t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) { liveOn(t, seed%5 == 0, seed, (*life).drawAll) })
+				synctest.Test(t, func(t *testing.T) { liveOn(t, servers{oldBrokers: seed%5 == 0}, seed, (*life).drawAll) })
 			})
 		})
 	}
@@ -69,14 +69,19 @@ func TestLife_HintsKeepTheCopyWholeAndVerdictsTrue(t *testing.T) {
 
 // live runs one life. Its seed fixes the events, but not the order of the goroutines.
 func live(t *testing.T, seed uint64, happen func(*life), beforeStart ...func(*life)) {
-	liveOn(t, false, seed, happen, beforeStart...)
+	liveOn(t, servers{}, seed, happen, beforeStart...)
 }
 
-// liveOn is like live, and can use brokers that offer only the requests of Kafka 2.4.
-func liveOn(t *testing.T, oldBrokers bool, seed uint64, happen func(*life), beforeStart ...func(*life)) {
+// servers says how the servers of a life differ from the usual ones.
+type servers struct {
+	oldBrokers    bool          // they offer only the requests of Kafka 2.4
+	flushInterval time.Duration // of the worker's offsets; the seed draws it by default
+}
+
+// liveOn is like live, on other servers.
+func liveOn(t *testing.T, s servers, seed uint64, happen func(*life), beforeStart ...func(*life)) {
 	l := &life{
-		oldBrokers: oldBrokers,
-		t:          t, ctx: t.Context(), random: rand.New(rand.NewPCG(seed, 0)), began: time.Now(), network: newNetwork(), dir: t.TempDir(),
+		servers: s, t: t, ctx: t.Context(), random: rand.New(rand.NewPCG(seed, 0)), began: time.Now(), network: newNetwork(), dir: t.TempDir(),
 		everCopied: map[string]bool{}, approved: map[string]bool{}, unreported: map[string]bool{}, unrepaired: map[string]bool{},
 		added: map[string]int32{}, shared: map[string]bool{}, reported: map[partition][]*record{}, uncompared: map[*record]bool{},
 		formerEnds: map[partition]int64{},

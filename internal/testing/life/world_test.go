@@ -1,6 +1,7 @@
 package life
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -58,14 +59,14 @@ type life struct {
 
 	network        *network
 	source, target *kfake.Cluster
-	oldBrokers     bool
-	worker         *connecttest.Worker
-	connect        *connectrest.Client
-	flink          *flinktest.Cluster // nil for a new copy
-	producer       *kgo.Client
-	oracle         *oracle
-	written        int
-	added          map[string]int32 // counts the partitions that were added to each topic
+	servers
+	worker   *connecttest.Worker
+	connect  *connectrest.Client
+	flink    *flinktest.Cluster // nil for a new copy
+	producer *kgo.Client
+	oracle   *oracle
+	written  int
+	added    map[string]int32 // counts the partitions that were added to each topic
 
 	dir     string
 	commits []commit // the last one is in the files
@@ -136,10 +137,11 @@ func (l *life) startServers() {
 		kgo.DisableIdempotentWrite(), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	l.oracle = &oracle{source: l.client(l.source), target: l.client(l.target), histories: map[partition]*history{}}
 
+	flushInterval := cmp.Or(l.flushInterval, pick(l, time.Second, 10*time.Second, time.Minute))
 	var err error
 	l.worker, err = connecttest.NewWorker(l.ctx, l.target.ListenAddrs(),
 		connecttest.WithListen(l.network.listenAs("connect")), connecttest.WithKafkaOptions(kgo.Dialer(dialAsCopier), kgo.WithHooks(&l.brake)),
-		connecttest.WithOffsetFlushInterval(pick(l, time.Second, 10*time.Second, time.Minute)), connecttest.WithTopicRefreshInterval(5*time.Second))
+		connecttest.WithOffsetFlushInterval(flushInterval), connecttest.WithTopicRefreshInterval(5*time.Second))
 	l.must(err)
 	l.t.Cleanup(l.worker.Close)
 	l.connect, err = connectrest.New(l.worker.URL, connectrest.WithHTTPClient(&http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}))
