@@ -32,7 +32,8 @@ import (
 // timestamps, so a source record is not copied yet if its timestamp is above the largest one of its target partition.
 //
 // Transaction markers and aborted records spoil both estimates. A transactional connector needs neither, because it
-// commits its offsets together with its records.
+// commits its offsets together with its records. If no estimate applies, and Connect's next commit is overdue,
+// the source is searched for the original of the target's last record.
 
 const (
 	// inFlight is the lag up to which the timestamps alone are trusted, so that no record is read.
@@ -207,12 +208,25 @@ func queues(ctx context.Context, s *service.Snapshot, topics []*service.Topic, l
 	})
 	peek.Each(len(behind), func(i int) {
 		q := behind[i]
-		waits := q.err == nil && !q.hidden && q.Next < q.End
-		if waits && q.shared && q.coarse {
+		switch waits := q.err == nil && !q.hidden && q.Next < q.End; {
+		case !waits || !q.coarse:
+		case q.shared:
 			locate(ctx, s, q, target()[q.topic.Target].Log(q.Partition))
+		case !q.transactional && waited(s, q) >= 0: // Connect's next commit is overdue
+			skipToLastCopy(ctx, s, q, target()[q.topic.Target].Log(q.Partition))
 		}
 	})
 	return slices.DeleteFunc(all, func(q *Queue) bool { return q.Next >= q.End && q.err == nil })
+}
+
+// skipToLastCopy moves a queue past the original of the target's last record. If it cannot, the queue stays as it is.
+func skipToLastCopy(ctx context.Context, s *service.Snapshot, q *Queue, target peek.Log) {
+	next, found, err := Search{Source: q.log, Target: target, From: q.Next, Records: 1, needsTimestamps: true}.AfterLastCopy(ctx)
+	exact := *q
+	exact.Next, exact.coarse = max(q.Next, next), false
+	if found && err == nil && readOldest(ctx, s, &exact) == nil {
+		*q = exact
+	}
 }
 
 // endsAlike reports whether the last record of the target is a copy of the last readable one of the source.

@@ -141,7 +141,7 @@ func committedBacklogs(ctx context.Context, s *service.Snapshot, all []*Queue) (
 	return backlogs, nil
 }
 
-// A Search finds out how far a source partition is copied to a shared target partition.
+// A Search finds out how far a source partition is copied, by the content of the target's newest records.
 type Search struct {
 	Source, Target peek.Log
 	// From is a source offset before which every record is copied.
@@ -150,12 +150,14 @@ type Search struct {
 	Records int
 	// Untimed says that the copies do not have their originals' timestamps.
 	Untimed bool
+	// needsTimestamps says that nothing is found if the brokers stamp the copies, because keys and values can repeat.
+	needsTimestamps bool
 }
 
 // AfterLastCopy returns the source offset after the last record whose copy is among the newest records of the target.
 func (s Search) AfterLastCopy(ctx context.Context) (next int64, found bool, _ error) {
 	newest, err := s.Target.Newest(ctx, s.Records)
-	if err != nil || len(newest) == 0 {
+	if err != nil || len(newest) == 0 || s.needsTimestamps && peek.Stamped(newest[0]) {
 		return 0, false, err
 	}
 	from := s.From - 1 // if the connector has stalled, this is its last copy, and the search ends at once

@@ -559,28 +559,38 @@ func TestStatus_ReportsALagThatGrowsAgain(t *testing.T) {
 	})
 }
 
-// Neither timestamps nor a comparison show the progress of this copy, so only Connect's commits do.
-func TestStatus_ReportsAGrowingLagOnOldBrokersBeforeAnyComparison(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		liveOn(t, servers{oldBrokers: true}, earliestSeed, func(l *life) {
-			if !l.slowDown() {
-				l.t.Fatal("the connector has not caught up")
-			}
-		})
-	})
-}
-
-func TestStatus_DoesNotTakeRareCommitsForAStall(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		liveOn(t, servers{oldBrokers: true, flushInterval: 10 * time.Minute}, earliestSeed, func(l *life) {
-			l.brake.on.Store(true)
-			defer l.brake.on.Store(false)
-			l.underLoad(allTopics[:1], func() {
-				time.Sleep(3 * time.Minute)
-				if s := l.status(); s.Err() != nil || !s.LagIsUpperBound {
-					l.t.Errorf("the status says %q, want only an upper bound of the lag", s.Why)
-				}
+// Neither timestamps nor a comparison show the progress of this copy.
+func TestStatus_ReportsALagOnOldBrokersBeforeAnyComparison(t *testing.T) {
+	for name, happen := range map[string]func(*life) bool{"slow": (*life).slowDown, "stuck": (*life).stallPartition} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				liveOn(t, servers{oldBrokers: true}, earliestSeed, func(l *life) {
+					if !happen(l) {
+						l.t.Fatal("the connector has not caught up")
+					}
+				})
 			})
 		})
-	})
+	}
+}
+
+// If the target's records cannot be read either, only Connect's commits show the progress.
+func TestStatus_JudgesASlowCopyByTwoCommits(t *testing.T) {
+	for flushInterval, want := range map[time.Duration]migration.Failure{time.Minute: migration.FailureFallsBehind, time.Hour: ""} {
+		t.Run(flushInterval.String(), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				liveOn(t, servers{oldBrokers: true, flushInterval: flushInterval}, earliestSeed, func(l *life) {
+					l.brake.on.Store(true)
+					defer l.brake.on.Store(false)
+					l.underLoad(allTopics[:1], func() {
+						time.Sleep(7 * time.Minute)
+						defer l.target.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Fetch}, Topic: "orders", Err: kerr.TopicAuthorizationFailed, Count: -1}).Remove()
+						if s := l.status(); s.Failure != want || !s.LagIsUpperBound {
+							l.t.Errorf("the status has the failure %q and says %q, want %q and an upper bound of the lag", s.Failure, s.Why, want)
+						}
+					})
+				})
+			})
+		})
+	}
 }

@@ -157,9 +157,6 @@ func (l *life) slowDown() bool {
 		time.Sleep(40 * time.Second)
 		l.wantNoProblem("records are copied, and the lag is under two minutes")
 		time.Sleep(4 * time.Minute)
-		if l.oldBrokers && l.status().LagIsUpperBound { // the lag may be too high by the time between two commits
-			time.Sleep(150 * time.Second)
-		}
 		l.wantProblem("the lag is over two minutes, and keeps growing")
 		pick(l, l.askWatcher, l.askReport, l.askAccept)()
 	})
