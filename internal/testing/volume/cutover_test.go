@@ -90,8 +90,15 @@ func released(config map[string]string) map[string]string {
 func TestCutoverCrashAndRollbackOfABusyJob(t *testing.T) {
 	j := startBusyJob(t, offsetmap.SinkAtLeastOnce, busyRate)
 	j.awaitSteadyLoad(t)
+	j.writer.mostOverdue.Store(0)
 	draft := j.run(t, 0, j.dir, "cutover", "--dry-run")
-	find(t, `receive about [45]\d000 records a second`, draft)
+	// The dry run counts the records of two seconds. If the writer is late at their start or end, its real rate in them differs.
+	overdue := int(j.writer.mostOverdue.Load())
+	t.Logf("the writer was up to %d records late", overdue)
+	tolerance := busyRate/5 + overdue/2
+	if rate := number(t, find(t, `receive about (\d+) records a second`, draft)); rate < busyRate-tolerance || rate > busyRate+tolerance {
+		t.Errorf("the dry run measures %d records a second, want %d, give or take %d", rate, busyRate, tolerance)
+	}
 	began := time.Now()
 	done := j.run(t, 0, j.dir, "cutover", "--approve", find(t, digest, draft), "--by", "li")
 	wantNoWarning(t, draft+done)

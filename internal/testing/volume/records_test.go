@@ -143,6 +143,8 @@ type writer struct {
 	hot bool
 	// onTime counts the records of a steady load since it was last half a second late. It writes faster until it has caught up.
 	onTime atomic.Int64
+	// mostOverdue is the highest number of records that were due at once.
+	mostOverdue atomic.Int64
 }
 
 func (c *cluster) writer(t testing.TB, topic string, partitions int) *writer {
@@ -177,6 +179,9 @@ func (w *writer) start(t testing.TB, perSecond int) (stop func()) {
 	writing.Go(func() {
 		for began, written := time.Now(), 0; ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
 			due := int(time.Since(began).Seconds() * float64(perSecond))
+			if overdue := int64(due - written); overdue > w.mostOverdue.Load() {
+				w.mostOverdue.Store(overdue)
+			}
 			if due-written > perSecond/2 {
 				w.onTime.Store(0)
 			} else {
