@@ -425,7 +425,7 @@ func programOf(ctx context.Context, ts *testscript.TestScript, args []string) *e
 	cmd.Dir = ts.MkAbs(".")
 	cmd.Env = append(bucketEnv(ts), "PATH="+ts.Getenv("PATH"), "HOME="+cmd.Dir, "GORACE=atexit_sleep_ms=0") // it waits a second at each exit otherwise
 	cmd.Env = append(cmd.Env, fakeaws.Env()...)
-	for _, name := range []string{indexVariable, "JOB_UID", config.PasswordVariable} {
+	for _, name := range []string{indexVariable, "JOB_UID", config.PasswordVariable, "GOCOVERDIR"} {
 		if value := ts.Getenv(name); value != "" {
 			cmd.Env = append(cmd.Env, name+"="+value)
 		}
