@@ -160,6 +160,7 @@ func (f *follower) rounds() []migration.Round {
 		if run := m.runOf(row.Value); run != "" && run == m.last.run {
 			r.Proof, r.Offsets, r.OffsetsErr, r.Unreadable = m.last.proof, m.last.offsets, m.last.offsetsErr, m.last.err
 			m.last.offsetsErr = nil // it is counted once
+			m.last.isReported = true
 		}
 		if row.Value == nil || errors.Is(row.Err, migration.ErrNotKnown) {
 			r.Unreadable = row.Err

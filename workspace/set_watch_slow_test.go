@@ -9,13 +9,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
 func TestSetWatch_ReportsEachProblemOnceAndContinues(t *testing.T) {
-	w := startSetWatcher(t)
+	// A round waits 250 ms for its turns. The turn that finds another producer takes longer.
+	w := startSetWatcherEvery(t, time.Second)
 	_, orders := w.AddMigration("orders")
 	_, audit := w.AddMigration("audit")
 	w.StartAlone(orders)

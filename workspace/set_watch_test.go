@@ -52,6 +52,11 @@ type setWatcher struct {
 
 func startSetWatcher(t *testing.T) *setWatcher {
 	t.Helper()
+	return startSetWatcherEvery(t, 50*time.Millisecond)
+}
+
+func startSetWatcherEvery(t *testing.T, every time.Duration) *setWatcher {
+	t.Helper()
 	t.Parallel()
 	w := &setWatcher{Env: settest.Start(t, connecttest.WithOffsetFlushInterval(100*time.Millisecond)), t: t, rounds: make(chan roundsByName)}
 	set := w.Set
@@ -67,7 +72,7 @@ func startSetWatcher(t *testing.T) *setWatcher {
 				w.WriteForeign("orders")
 			}
 		}
-		_, err := set.Watch(ctx, workspace.WatchOptions{Follow: &migration.FollowOptions{Every: 50 * time.Millisecond}, Rounds: afterRound})
+		_, err := set.Watch(ctx, workspace.WatchOptions{Follow: &migration.FollowOptions{Every: every}, Rounds: afterRound})
 		if err != nil {
 			t.Errorf("Watch has ended with %v, want no error", err)
 		}

@@ -41,9 +41,23 @@ type turnResult struct {
 	offsetsErr error
 	err        error
 	isCutShort bool
+	isReported bool
 }
 
 func (t turnResult) hasLoss() bool { return t.proof != nil && t.proof.Missing+t.proof.Altered > 0 }
+
+// keepOtherWriter adds to the proof the other producer that the previous turn has found, unless that was reported.
+// Only one turn sees the records of that producer as new, and several turns can end between two reports.
+func (t turnResult) keepOtherWriter(previous turnResult) {
+	if previous.isReported || previous.run != t.run || previous.proof == nil || t.proof == nil || t.proof.Disruptions.Has(migration.CauseOtherWriter) {
+		return
+	}
+	for _, d := range previous.proof.Disruptions {
+		if d.Cause == migration.CauseOtherWriter {
+			t.proof.Disruptions = append(t.proof.Disruptions, d)
+		}
+	}
+}
 
 // A sharedRound lends its connections to the turns. Each round opens new ones, so that it uses a rotated secret.
 type sharedRound struct {
@@ -137,6 +151,7 @@ func (f *follower) awaitTurn(ctx context.Context, m *followed, isBusy bool) bool
 	m.interrupt = nil
 	isNewLoss := result.hasLoss() && !m.last.hasLoss()
 	result.run = run
+	result.keepOtherWriter(m.last)
 	m.last = result
 	f.mu.Unlock()
 	if isNewLoss { // it does not wait for the next round
