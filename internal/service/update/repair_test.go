@@ -2,6 +2,7 @@ package update
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -51,6 +52,28 @@ func TestRun_RepairRewindsToTheFirstMissingOffset(t *testing.T) {
 			w.T.Errorf("got %d duplicates and the limits %v, want none, and the limit that says why", p.Counts.Repeated, p.Limits)
 		}
 	})
+}
+
+func TestRun_RepairStaysProvenFromTheStartWhileRetentionPassesIt(t *testing.T) {
+	for _, sourceStart := range []int64{0, 2, 5, 8} {
+		t.Run(fmt.Sprint("the source starts at ", sourceStart), func(t *testing.T) {
+			inWorld(t, nil, func(w *world) {
+				w.WriteWithGaps(10, 4, 5, 7)
+				plan, err := w.dryRunRepair()
+				w.Must(err)
+				w.repair(plan.Digest)
+				w.Must(w.Source.DeleteRecords(orders.Topic, 0, sourceStart))
+				for targetStart := range w.Target.PartitionInfo(orders.Topic, 0).HighWatermark {
+					w.Must(w.Target.DeleteRecords(orders.Topic, 0, targetStart))
+					v, err := verify.Run(w.T.Context(), w.process(), verify.Options{Within: 10 * time.Second, FromStart: true})
+					w.Must(err)
+					if v.Outcome != proof.Proven {
+						w.T.Fatalf("if the target starts at %d, got %s and %v, want a proof", targetStart, v.Outcome, v.Err())
+					}
+				}
+			})
+		})
+	}
 }
 
 func TestRun_RepairNeedsAWaiverForMissingRecordsThatHaveExpired(t *testing.T) {

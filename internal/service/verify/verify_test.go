@@ -349,6 +349,25 @@ func TestRun_FromStartNamesVerifiedCopiesThatTheTargetHasDeleted(t *testing.T) {
 	})
 }
 
+func TestRun_FromStartFindsAReorderedRecordAfterDeletedCopies(t *testing.T) {
+	for _, late := range []int{3, 6} {
+		t.Run(fmt.Sprint("offset ", late), func(t *testing.T) {
+			inWorld(t, nil, func(w *world) {
+				w.pause()
+				records := virtual.Numbered("order", 10)
+				w.Produce(w.Source, records, 0)
+				records[late], records[late+1] = records[late+1], records[late]
+				w.Produce(w.Target, records, 0)
+				w.Must(w.Target.DeleteRecords(orders.Topic, 0, 3))
+				r := w.run(Options{FromStart: true}).Partitions[0]
+				if !IsFault(r) || len(r.Examples) == 0 || r.Examples[0].Fault != proof.OutOfOrder || r.Counts.Unprovable != 3 {
+					w.T.Errorf("got %s, %+v and %+v, want a reordered record, and 3 unprovable ones", r.Outcome, r.Counts, r.Examples)
+				}
+			})
+		})
+	}
+}
+
 func TestRun_MovesThePositionOfAPartitionThatIsCopiedBeyondTheEnd(t *testing.T) {
 	inWorld(t, nil, func(w *world) {
 		w.Write(w.Source, 0, 10)
