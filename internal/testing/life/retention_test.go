@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -137,12 +138,20 @@ func (l *life) repairAfterUncompared(p partition, n int) {
 	l.wantUncompared(want)
 }
 
+// uncomparedCount finds the counts of uncompared offsets in a status, which has one for each reason.
+var uncomparedCount = regexp.MustCompile(`retention removed (\d+) offset|(\d+) source offsets? (?:was|were) not compared`)
+
 // wantUncompared holds that both directories count that number of uncompared offsets, and say so.
 func (l *life) wantUncompared(want int64) {
 	original, clone := l.askStatus()
 	for _, s := range []*migration.Status{original, clone} {
-		says := regexp.MustCompile(fmt.Sprintf(`retention removed %d offset|\b%[1]d source offsets? (was|were) not compared`, want))
-		if s.Uncompared != want || !says.MatchString(fmt.Sprint(s.Why)) {
+		var said int64
+		for _, match := range uncomparedCount.FindAllStringSubmatch(fmt.Sprint(s.Why), -1) {
+			n, err := strconv.ParseInt(match[1]+match[2], 10, 64)
+			l.must(err)
+			said += n
+		}
+		if s.Uncompared != want || said != want {
 			l.t.Fatalf("the status counts %d uncompared offsets and says %q, want %d", s.Uncompared, s.Why, want)
 		}
 	}
