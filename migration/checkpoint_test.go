@@ -35,11 +35,14 @@ func (k *memoryCheckpoint) Save(_ context.Context, checkpoint []byte) error {
 	return k.fails
 }
 
+// The secrets are long, so that no timestamp or digest contains one by chance.
+const secretCard, secretPIN = "4711471147114711", "0815081508150815"
+
 // produceSecrets produces records whose contents a checkpoint must not hold.
 func (s *side) produceSecrets(t *testing.T, n int) {
 	t.Helper()
 	for range n {
-		if err := s.client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Key: []byte("card-4711"), Value: []byte("pin-0815")}).FirstErr(); err != nil {
+		if err := s.client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Key: []byte("card-" + secretCard), Value: []byte("pin-" + secretPIN)}).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -62,7 +65,7 @@ func TestAWatchResumesFromItsCheckpoint(t *testing.T) {
 	if err := schematest.Check(migration.CheckpointSchema(), raw); err != nil {
 		t.Errorf("%v\n%s", err, raw)
 	}
-	if err != nil || strings.Contains(string(raw), "4711") || strings.Contains(string(raw), "0815") {
+	if err != nil || strings.Contains(string(raw), secretCard) || strings.Contains(string(raw), secretPIN) {
 		t.Fatalf("%v, %s", err, raw)
 	}
 	w.source.produceSecrets(t, 5)
