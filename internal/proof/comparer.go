@@ -115,6 +115,8 @@ type Comparer struct {
 	faultsAreAmbiguous bool // a fault may be due to equal records that are further apart than the window
 
 	firstSkip firstSkip
+	// deletedTo is the offset after the records that a hole has made unprovable before any fault.
+	deletedTo int64
 	// faultsAreFinal says that no skip is noted, because no recheck could refute it; see [firstSkip].
 	faultsAreFinal  bool
 	hasEarlierStart bool // see [copyStart]
@@ -181,6 +183,11 @@ func (c *Comparer) Source(p Print) {
 	}
 	c.tally.add(c.zone(c.src.len()), pending, 1)
 	c.src.push(p)
+	if p.offset < c.inOrderTo.from {
+		c.markUnprovable(c.src.len())
+		c.moveHead(c.src.len())
+		return
+	}
 	if c.skippingToMatch() {
 		c.skipToMatch()
 		return

@@ -32,6 +32,40 @@ func TestACopierThatWasRewoundOverAGapIsProven(t *testing.T) {
 	}
 }
 
+func TestARewoundCopierIsNotFailedAfterTheTargetHasDeletedItsFirstCopies(t *testing.T) {
+	t.Parallel()
+	const topic, n, deleted = "orders", 6 * minBefore, 2 * minBefore
+	rs := records(topic, 0, 0, n)
+	withGap := slices.Concat(rs[:3*minBefore], rs[5*minBefore:])
+	for name, tt := range map[string]struct {
+		replay     []*kgo.Record
+		want       PartitionOutcome
+		unprovable int64
+	}{
+		"a rewind to the gap":             {rs[3*minBefore:], PartitionUnprovable, deleted},
+		"a rewind into the deleted part":  {rs[minBefore:], PartitionUnprovable, deleted},
+		"a rewind to the start":           {rs, PartitionProven, 0},
+		"a rewind to one record too late": {rs[3*minBefore+1:], PartitionFailed, deleted},
+		"only the gap is copied again":    {rs[3*minBefore : 5*minBefore], PartitionFailed, deleted},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := startClusters(t)
+			c.topic(topic, 1, nil)
+			writeAll(t, c.source, copyOf(rs...))
+			writeAll(t, c.target, copyOf(slices.Concat(withGap, tt.replay)...))
+			c.target.deleteBefore(t, topic, deleted)
+			for _, window := range []int{0, 1} {
+				o := c.proof(c.from(topic, 0, 0, n, 0))
+				o.Window = window
+				if _, p := onlyPartition(t, o); p.Outcome != tt.want || p.Counts.Unprovable != tt.unprovable {
+					t.Errorf("window %d: %s (%s), %+v; want %s with %d unprovable records", window, p.Outcome, p.Reason, p.Counts, tt.want, tt.unprovable)
+				}
+			}
+		})
+	}
+}
+
 func TestEqualRecordsFurtherApartThanTheWindowDoNotChangeTheVerdict(t *testing.T) {
 	t.Parallel()
 	const topic = "orders"

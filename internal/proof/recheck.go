@@ -210,6 +210,9 @@ func (p *partition) rechecked(final bool) bool {
 		if c.hasEarlierStart {
 			r.order.earlierStart = p.learned.start.earlierStart
 		}
+		if c.tally.ofBothZones()[reordered] > 0 {
+			r.order.deletedTo = c.deletedTo
+		}
 	}
 	s.running = r
 	s.started = false
@@ -332,9 +335,12 @@ func (r *runner) recheck(ctx context.Context, rechecks slots) {
 //
 // On a compacted source, the rule is applied after any skip. The cleaner may have removed the
 // skipped records after the Comparer has read them, and before the copier has.
+//
+// The rule would wait for ever for a record whose copy the target's retention has deleted. If a later
+// record seems to be out of order, the rule therefore begins after such records, which stay unprovable.
 
-// inOrderTo says that the source records below one offset are on the target, in order, below another.
-type inOrderTo struct{ source, target int64 }
+// inOrderTo says that the source records from one offset up to source are on the target, in order, below target.
+type inOrderTo struct{ from, source, target int64 }
 
 // firstSkip is where the rule waits for a record that the Comparer has skipped.
 type firstSkip struct {
@@ -350,7 +356,7 @@ type firstSkip struct {
 func (c *Comparer) noteFirstSkip() {
 	if skip := &c.firstSkip; !skip.exists && !c.faultsAreFinal && !c.done && c.head < c.src.len() {
 		head := c.src.record(c.head)
-		skip.inOrderTo = inOrderTo{head.offset, c.classifiedTo}
+		skip.inOrderTo = inOrderTo{c.inOrderTo.from, head.offset, c.classifiedTo}
 		skip.awaited = head.sum
 		skip.exists = true
 		skip.mayBeRefuted = c.hasEarlierStart || c.sourceIsCompacted
@@ -363,7 +369,9 @@ type orderCheck struct {
 	// earlierStart is as in [copyStart]. It stays only if the copy is complete from there.
 	earlierStart int64
 	// unconfirmed says that every skip may be due to equal records that are further apart than the window.
-	unconfirmed  bool
+	unconfirmed bool
+	// deletedTo is that of the Comparer, if a record seems to be out of order.
+	deletedTo    int64
 	refutesSkips bool
 }
 
@@ -377,8 +385,12 @@ func (r *recheck) checkOrder(ctx context.Context) {
 		x.exists = false // the awaited record has expired
 		return
 	}
-	from := inOrderTo{x.source, max(x.target, r.targetFrom)}
+	from := inOrderTo{x.from, x.source, max(x.target, r.targetFrom)}
 	at, awaited := r.matchInOrder(ctx, from)
+	if awaited != nil && awaited.offset < x.deletedTo {
+		from = inOrderTo{x.deletedTo, x.deletedTo, r.targetFrom}
+		at, awaited = r.matchInOrder(ctx, from)
+	}
 	x.inOrderTo = at
 	skipWasMistaken := x.unconfirmed && !r.confirmed && at != from
 	if x.refutesSkips = awaited == nil || skipWasMistaken; x.refutesSkips {
@@ -390,7 +402,7 @@ func (r *recheck) checkOrder(ctx context.Context) {
 	if earlierStart == unknownOffset || r.next < r.sourceStart || earlierStart < r.targetStart {
 		return
 	}
-	if at, awaited = r.matchInOrder(ctx, inOrderTo{r.next, earlierStart}); awaited == nil {
+	if at, awaited = r.matchInOrder(ctx, inOrderTo{0, r.next, earlierStart}); awaited == nil {
 		x.inOrderTo = at
 		x.refutesSkips = true
 		x.earlierStart = earlierStart
@@ -407,7 +419,7 @@ func (r *recheck) matchInOrder(ctx context.Context, at inOrderTo) (_ inOrderTo, 
 		}
 		r.scan(ctx, targetSide, at.target, r.targetTo, searchBytes, func(t Print) bool {
 			if t.sum == due[0].sum {
-				at = inOrderTo{due[0].offset + 1, t.offset + 1}
+				at = inOrderTo{at.from, due[0].offset + 1, t.offset + 1}
 				due = due[1:]
 			}
 			return len(due) == 0
@@ -425,7 +437,9 @@ func (p *partition) restartInOrder(x *orderCheck) {
 		Alignment: p.Start, earlierStart: unknownOffset,
 		hasEqualRecords: found.hasEqualRecords, sharesTimestamp: found.sharesTimestamp, mayBeEarlierCopy: found.mayBeEarlierCopy,
 	}
-	start.Target = p.firstRead // no copy that is needed has expired
+	if x.from == 0 {
+		start.Target = p.firstRead // no copy that is needed has expired
+	}
 	if x.earlierStart != unknownOffset {
 		start.Target = x.earlierStart
 		start.Ambiguous = found.hasEqualRecords

@@ -368,6 +368,19 @@ func TestRun_FromStartFindsAReorderedRecordAfterDeletedCopies(t *testing.T) {
 	}
 }
 
+func TestRun_AcceptsAReplayAfterDeletedCopies(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.pause()
+		records := virtual.Numbered("order", 10)
+		w.Produce(w.Source, records, 0)
+		w.Produce(w.Target, slices.Concat(records[:5], records[7:], records[5:]), 0)
+		w.Must(w.Target.DeleteRecords(orders.Topic, 0, 3))
+		if v := w.run(Options{}); v.Outcome != proof.Proven || v.Uncompared != 3 {
+			w.T.Errorf("got %s (%v) and %d uncompared offsets, want a proof that leaves out 3", v.Outcome, v.Err(), v.Uncompared)
+		}
+	})
+}
+
 func TestRun_MovesThePositionOfAPartitionThatIsCopiedBeyondTheEnd(t *testing.T) {
 	inWorld(t, nil, func(w *world) {
 		w.Write(w.Source, 0, 10)

@@ -10,7 +10,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
-	"github.com/flinkmm2/flinkmm2/internal/text/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -242,9 +241,6 @@ func (p *pass) reread(ctx context.Context) (searchResults, error) {
 		}
 	}
 	found, err := p.findStarts(ctx, searches, longestPass)
-	if err == nil {
-		found, err = p.recheckOrder(ctx, searches, found)
-	}
 	settled := map[string]int{}
 	for _, result := range found {
 		r := result.PartitionReport
@@ -257,43 +253,6 @@ func (p *pass) reread(ctx context.Context) (searchResults, error) {
 		t.Progress.Reread = t.Progress.Reread || t.Adopted && !p.o.Committed && settled[t.Name] == len(t.Partitions())
 	}
 	return found, err
-}
-
-// recheckOrder repeats each search whose order is in doubt, from its first copy or its first fault on. The earlier records stay unprovable.
-func (p *pass) recheckOrder(ctx context.Context, searches []search, found searchResults) (searchResults, error) {
-	var again []search
-	for _, s := range searches {
-		if r := found[s.topic.SourceOf(s.partition)].PartitionReport; isOrderInDoubt(r) {
-			s.from = statetopic.Position{Source: min(service.ValueOf(r.First.Source), p.firstLacking(r)), Target: service.ValueOf(r.First.Target)}
-			s.latest = s.from.Source
-			again = append(again, s)
-		}
-	}
-	rechecked, err := p.findStarts(ctx, again, longestPass)
-	if err != nil {
-		return nil, err
-	}
-	for tp, result := range rechecked {
-		whole, r := found[tp], result.PartitionReport
-		if hasLoss := whole.Counts.Missing+whole.Counts.Altered > 0; hasLoss && !IsComplete(r) && !IsFault(r) {
-			continue
-		}
-		r.Next, r.TargetEnd = whole.Next, whole.TargetEnd
-		r.Counts.Source += whole.Counts.Unprovable
-		r.Counts.Unprovable += whole.Counts.Unprovable
-		if IsComplete(r) {
-			r.Outcome, r.Reason = proof.PartitionUnprovable, "retention may have removed "+english.Count(r.Counts.Unprovable, "record")
-		}
-		whole.PartitionReport = r
-		found[tp] = whole
-	}
-	return found, nil
-}
-
-// isOrderInDoubt reports whether the reordered records of a report may be the copies of a repair. A comparison accepts
-// those only if it finds every record in order, which it cannot do if the target has deleted its first copies.
-func isOrderInDoubt(r proof.PartitionReport) bool {
-	return IsFault(r) && r.Counts.OutOfOrder > 0 && r.Counts.Unprovable > 0
 }
 
 // noteWhole notes a comparison that began before a partition's position. It moves the position only back, to a fault.
