@@ -274,6 +274,7 @@ func (u *updater) awaitCopying(ctx context.Context, failFast bool) error {
 		}
 		if runningSince.IsZero() {
 			runningSince = u.Now()
+			g.halfTime = runningSince.Add(u.StartWait / 2)
 		}
 		waited := u.Now().Sub(runningSince) >= patience
 		request, err := u.measureGrowth(ctx, g)
@@ -294,11 +295,13 @@ type growth struct {
 	topics     []*service.Topic
 	last       ranges
 	partitions map[offsetmap.TopicPartition]*partitionGrowth
+	halfTime   time.Time // the middle of the wait
 }
 
 type partitionGrowth struct {
 	times int
-	from  int64 // the next offset by Connect's last commit
+	at    time.Time // of the last growth
+	from  int64     // the next offset by Connect's last commit
 	// backlog is what is left of the records that were waiting at the first measurement. They end at backlogEnd.
 	backlog, backlogEnd int64
 }
@@ -325,7 +328,7 @@ func (u *updater) measureGrowth(ctx context.Context, g *growth) (request preflig
 		SourceMayBeCompacted: compacted(ctx, u.Source, service.SourceNames(g.topics)), MayBeCompacted: compacted(ctx, u.Target, targetTopics),
 		From: map[offsetmap.TopicPartition]offsetmap.NextOffset{}, Ranges: source,
 	}
-	backlogEnds := map[offsetmap.TopicPartition]int64{} // of the partitions whose backlog seems to be shrinking
+	var draining []offsetmap.TopicPartition // those whose backlog seems to be shrinking
 	for _, t := range g.topics {
 		for _, partition := range t.SourceTopic.Partitions {
 			tp := t.SourceOf(partition)
@@ -343,12 +346,13 @@ func (u *updater) measureGrowth(ctx context.Context, g *growth) (request preflig
 			p.from = from
 			if grown > 0 {
 				p.times++
+				p.at = u.Now()
 				p.backlog -= grown
 				u.Copied = true
 			}
 			request.From[tp] = service.Next(from)
 			if _, assigned := u.taskOf[tp.String()]; assigned && p.times >= 2 && p.backlog > 0 && from < p.backlogEnd {
-				backlogEnds[tp] = p.backlogEnd
+				draining = append(draining, tp)
 			}
 			if p.times < 2 && from < end && t.Replacement() == "" {
 				request.Positions = append(request.Positions, offsetmap.Position{TopicPartition: tp, Next: service.Next(end)})
@@ -359,7 +363,7 @@ func (u *updater) measureGrowth(ctx context.Context, g *growth) (request preflig
 	if len(request.Positions) == 0 {
 		return request, nil
 	}
-	catchingUp := u.tasksWithBacklog(ctx, request, backlogEnds)
+	catchingUp := u.tasksWithBacklog(ctx, request, g, draining)
 	request.Positions = slices.DeleteFunc(request.Positions, func(p offsetmap.Position) bool {
 		task, assigned := u.taskOf[p.TopicPartition.String()]
 		return assigned && catchingUp[task]
@@ -369,17 +373,21 @@ func (u *updater) measureGrowth(ctx context.Context, g *growth) (request preflig
 
 // tasksWithBacklog returns the tasks that have not copied one of the backlogs yet. Connect's last commit may be
 // a minute old, so a backlog does not count if the target has the record after it.
-func (u *updater) tasksWithBacklog(ctx context.Context, request preflight.DeliveryRequest, backlogEnds map[offsetmap.TopicPartition]int64) map[int]bool {
+//
+// A quiet partition has no such record, and its task may be copying it again. If the target has its last record, the backlog
+// counts only if it lasts into the second half of the wait. Otherwise the task has time to copy its other partitions.
+func (u *updater) tasksWithBacklog(ctx context.Context, request preflight.DeliveryRequest, g *growth, draining []offsetmap.TopicPartition) map[int]bool {
 	request.Positions = nil
 	request.Running = true
-	for _, tp := range collect.KeysInOrder(backlogEnds) {
-		if end := backlogEnds[tp]; end < verify.ReadableEnd(u.Snapshot, request.Ranges[tp]) {
-			request.Positions = append(request.Positions, offsetmap.Position{TopicPartition: tp, Next: service.Next(end + 1)})
+	for _, tp := range draining {
+		p, end := g.partitions[tp], verify.ReadableEnd(u.Snapshot, request.Ranges[tp])
+		if p.backlogEnd < end || p.at.Before(g.halfTime) {
+			request.Positions = append(request.Positions, offsetmap.Position{TopicPartition: tp, Next: service.Next(min(p.backlogEnd+1, end))})
 		}
 	}
 	found := u.deliveries(ctx, request)
 	tasks := map[int]bool{}
-	for tp := range backlogEnds {
+	for _, tp := range draining {
 		if found[tp].Outcome != preflight.Delivered {
 			tasks[u.taskOf[tp.String()]] = true
 		}
