@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/hint/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread/peek"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
@@ -450,7 +451,7 @@ func (u *updater) restore(ctx context.Context, cause error, hadFailed bool) erro
 // writeOffsets writes the offsets that the STOPPED connector must start from, and reads them back.
 // Those are the rewinds, the start of a new copy, and any offset that Connect has lost.
 func (u *updater) writeOffsets(ctx context.Context) error {
-	if len(u.Rewinds) > 0 && !u.does(Create) {
+	if len(u.Rewinds) > 0 && !u.does(Create) && u.mayUndoRewind(ctx) {
 		if err := u.awaitLateCommits(ctx); err != nil {
 			return err
 		}
@@ -551,6 +552,29 @@ func (u *updater) continueEarlierCopy(ctx context.Context, stored service.Offset
 	u.Record.Pending.HasOffsets = true
 	u.needsPerson = judge.EarlierOffsets
 	return errors.Join(u.approve(), u.remember(ctx))
+}
+
+// mayUndoRewind reports whether the late commit of a stopped task could change which records are copied.
+// It cannot if the rewound partitions have no record after Connect's offsets, and none is to be copied again.
+func (u *updater) mayUndoRewind(ctx context.Context) bool {
+	stored, err := u.ReadOffsets(ctx)
+	if err != nil {
+		return true
+	}
+	topics := u.Topics(u.wanted)
+	byName := verify.TopicsByName(topics)
+	logs := peek.Open(ctx, u.Source.Client, kafkaread.Level(service.IsolationOf(u.wanted)), service.SourceNames(topics)...)
+	return slices.ContainsFunc(u.Rewinds, func(r Rewind) bool {
+		t, committed := byName[r.Topic], service.ValueOf(stored[r.TopicPartition].Next())
+		if t == nil || committed > r.To {
+			return true
+		}
+		if t.Replacement() != "" || t.Partition(r.Partition).IsTruncated() { // a task may have read beyond the log's present end
+			return true
+		}
+		next, err := logs[r.Topic].Log(r.Partition).First(ctx, committed)
+		return next != nil || err != nil
+	})
 }
 
 // awaitLateCommits waits until no task that was stopped can commit an offset any more.

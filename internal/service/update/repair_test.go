@@ -299,3 +299,55 @@ func TestRun_RepairSkipsAValidRecordOnlyIfARefusedOneFitsIntoItsBatch(t *testing
 		})
 	}
 }
+
+func TestRun_RepairAwaitsLateCommitsOnlyIfItHasRecordsToCopy(t *testing.T) {
+	const flushTimeout = 30 * time.Second
+	for name, c := range map[string]struct {
+		skipped []int64
+		waits   bool
+	}{
+		"only an expired gap":   {[]int64{2}, false},
+		"also a gap to be read": {[]int64{2, 8}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, nil, func(w *world) {
+				w.WriteWithGaps(10, c.skipped...)
+				_, err := w.dryRunRepair()
+				w.Must(err)
+				w.Must(w.Source.DeleteRecords(orders.Topic, 0, 5))
+				w.Waive(checkid.ConnectorRecordsLost, "orders-0@2")
+				plan, err := w.dryRunRepair()
+				w.Must(err)
+
+				process := w.process()
+				process.FlushTimeout = flushTimeout
+				began := time.Now()
+				_, err = Run(w.T.Context(), process, approved(plan.Digest, true))
+				if took := time.Since(began); err != nil || took >= flushTimeout != c.waits {
+					w.T.Errorf("got %v after %s, want a repair that waits for late commits: %t", err, took, c.waits)
+				}
+			})
+		})
+	}
+}
+
+func TestRun_RepairAwaitsTheLateCommitOfARecordAfterItsComparison(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.WriteWithGaps(10, 2)
+		_, err := w.dryRunRepair()
+		w.Must(err)
+		w.Must(w.Source.DeleteRecords(orders.Topic, 0, 5))
+		w.Waive(checkid.ConnectorRecordsLost, "orders-0@2")
+		plan, err := w.dryRunRepair()
+		w.Must(err)
+
+		process := w.process()
+		process.FlushTimeout = 30 * time.Second
+		process.Connect = afterStop{w.Connect, func() { w.Write(w.Source, 0, 1) }} // an abandoned task may have read it
+		began := time.Now()
+		_, err = Run(w.T.Context(), process, approved(plan.Digest, true))
+		if took := time.Since(began); err != nil || took < process.FlushTimeout {
+			w.T.Errorf("got %v after %s, want a repair that waits for late commits", err, took)
+		}
+	})
+}
