@@ -206,3 +206,27 @@ func TestRun_NamesAWaiverOfDuplicates(t *testing.T) {
 		}
 	})
 }
+
+func TestRun_SaysThatAnAdoptionFollowsTheLossOfTheState(t *testing.T) {
+	for name, c := range map[string]struct {
+		describe func(*service.Connector)
+		isLost   bool
+	}{
+		"a new copy":  {func(c *service.Connector) { c.Start = service.Earliest }, true},
+		"a cutover":   {func(*service.Connector) {}, true},
+		"an adoption": {func(c *service.Connector) { c.MustExist = true }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, nil, func(w *world) {
+				w.Must(w.Target.DeleteTopic(statetopic.Default))
+				process := w.process()
+				c.describe(process)
+				u, err := Run(w.T.Context(), process, Request{})
+				w.Must(err)
+				if saysLost := strings.Contains(strings.Join(u.Notes, "\n"), "state was lost"); !u.does(Adopt) || saysLost != c.isLost {
+					w.T.Errorf("got %v with the notes %q, want an adoption that mentions a lost state: %t", u.Actions, u.Notes, c.isLost)
+				}
+			})
+		})
+	}
+}

@@ -29,6 +29,7 @@ func (u *updater) noteConsequences(ctx context.Context) error {
 	if len(u.Added) > 0 && u.Record.Origin != "" {
 		u.note("a rollback does not return %s to Flink", english.Few(u.Added))
 	}
+	u.noteLostState(topics)
 	for _, t := range u.starting() {
 		if sharing.IsStated(u.Waivers, t.Target) {
 			u.note("other producers may write to %s on the target, as sharedTargets states", t.Target)
@@ -53,6 +54,15 @@ func (u *updater) noteConsequences(ctx context.Context) error {
 		u.note("the connector stops for a moment, so that the offsets of %s can be written", english.Few(u.Resumed))
 	}
 	return nil
+}
+
+// noteLostState is for the adoption of a connector whose files describe a cutover or a new copy, which would have left a record.
+func (u *updater) noteLostState(topics []*service.Topic) {
+	isRead := u.Store != nil && u.Store.Denied() == nil
+	if u.does(Adopt) && isRead && slices.ContainsFunc(topics, func(t *service.Topic) bool { return t.IsForgotten }) {
+		u.note("the state topic %s has no record of this copy, so its state was lost, unless the connector was started by hand: "+
+			"earlier faults and repairs are forgotten, and a proof covers only the records that are verified again", u.Store.Topic())
+	}
 }
 
 // noteWaiver names a waived finding that can cause duplicates. Losses and shared topics have their own lines.
