@@ -46,6 +46,8 @@ type world struct {
 	records           []kgo.Record
 	copied, committed int
 	secondDrainedAt   time.Time // if it is set, a commit covers the second partition from then on
+	// Only the commits show the copies of the second partition, of which there are secondRate a second.
+	secondRate, secondCopied, secondCommitted int
 }
 
 func (w *world) must(err error) {
@@ -88,8 +90,10 @@ func (w *world) sleep(ctx context.Context, d time.Duration) error {
 		for range w.rates.foreign {
 			target = append(target, w.spread(kgo.Record{Topic: orders.Topic, Value: []byte("foreign"), Timestamp: w.now.Add(-w.foreignAge)})...)
 		}
+		w.secondCopied = min(w.secondCopied+w.secondRate, len(w.records))
 		if w.now.Sub(noon)%w.commitEvery == 0 {
 			w.committed = w.copied
+			w.secondCommitted = w.secondCopied
 		}
 	}
 	w.must(w.source.Client.ProduceSync(ctx, source...).FirstErr())
@@ -113,8 +117,14 @@ func (w *world) AwaitOffsets(context.Context, string, func([]connectrest.Offset)
 		return nil, err
 	}
 	writes := map[offsetmap.TopicPartition]offsetmap.Write{orders: write}
+	second := offsetmap.TopicPartition{Topic: orders.Topic, Partition: 1}
 	if !w.secondDrainedAt.IsZero() && w.now.After(w.secondDrainedAt) {
-		writes[offsetmap.TopicPartition{Topic: orders.Topic, Partition: 1}] = write
+		writes[second] = write
+	}
+	if w.secondCommitted > 0 {
+		if writes[second], err = service.Next(int64(w.secondCommitted)).Write(); err != nil {
+			return nil, err
+		}
 	}
 	return connectrest.MirrorSourceWrites("east", writes)
 }
@@ -232,6 +242,27 @@ func TestMeasure_LetsATaskDrainOnePartitionOfASharedTopicAfterAnother(t *testing
 	w.secondDrainedAt = w.now.Add(2 * time.Minute)
 	if got := w.measure(offsetmap.SharedTarget(orders.Topic)); len(got) > 0 {
 		t.Errorf("got the waits %v, want none", got)
+	}
+}
+
+func TestMeasure_JudgesASlowPartitionOfASharedTopicWithOneThatIsDrained(t *testing.T) {
+	for _, tt := range []struct {
+		name       string
+		secondRate int
+		want       []offsetmap.TopicPartition
+	}{
+		{"the other has caught up", 1000, []offsetmap.TopicPartition{orders}},
+		{"the other is still catching up", 40, nil},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			w := startWorld(t, 24*time.Hour, time.Hour)
+			w.usesBoth = true
+			w.hideCopiesAfterAStall(7)
+			w.secondRate = tt.secondRate
+			if lag := w.lag(offsetmap.SharedTarget(orders.Topic)); !slices.Equal(lag.Waiting[Growing], tt.want) || lag.Unknown != "" {
+				t.Errorf("got %+v, want the lag of %v to grow", lag, tt.want)
+			}
+		})
 	}
 }
 

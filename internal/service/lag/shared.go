@@ -51,7 +51,7 @@ func locate(ctx context.Context, s *service.Snapshot, q *Queue, target peek.Log)
 
 // acrossCommits samples the late queues at Connect's commits, if only those can show their progress. No API shows the
 // workers' commit interval, so a rate needs two commits. A task drains one partition at a time, so once a
-// queue is drained, the others are returned only if none of them moves for another interval.
+// queue is drained, the others are returned only if none of them moves for another interval, or if the backlog of all grows.
 //
 // A target that is not shared is sampled only if it seems to grow more slowly than its source. That alone
 // shows no lag, because the source's offsets include markers and aborted records.
@@ -68,10 +68,10 @@ func acrossCommits(ctx context.Context, s *service.Snapshot, late []*Queue, seem
 	var latest map[*Queue]statetopic.Backlog
 	atCommits := map[*Queue][]statetopic.Backlog{}
 	hasOneCommit := func(q *Queue) bool { return len(atCommits[q]) == 1 }
-	hasDrainedOne := false
+	sampled := late
 	for began := s.Now(); ; {
 		elapsed := s.Now().Sub(began)
-		now, err := committedBacklogs(ctx, s, late)
+		now, err := committedBacklogs(ctx, s, sampled)
 		if err != nil {
 			late[0].err = err
 			return nil
@@ -82,16 +82,15 @@ func acrossCommits(ctx context.Context, s *service.Snapshot, late []*Queue, seem
 				return nil
 			}
 			late = waiting
-			hasDrainedOne = true
 		}
-		for _, q := range late {
+		for _, q := range sampled {
 			if latest != nil && now[q].Next != latest[q].Next {
 				atCommits[q] = append(atCommits[q], now[q])
 			}
 		}
 		latest = now
 		limit := commitInterval
-		if hasDrainedOne || slices.ContainsFunc(late, hasOneCommit) {
+		if len(late) < len(sampled) || slices.ContainsFunc(late, hasOneCommit) {
 			limit = 2 * commitInterval
 		}
 		if elapsed >= limit {
@@ -101,20 +100,31 @@ func acrossCommits(ctx context.Context, s *service.Snapshot, late []*Queue, seem
 			return nil
 		}
 	}
+	var drained []change
 	hasRate := false
-	for _, q := range late {
+	for _, q := range sampled {
 		c := change{q, q.Backlog, latest[q], waited(s, q)}
-		if all := atCommits[q]; len(all) > 1 {
+		all := atCommits[q]
+		hasTwoCommits := len(all) > 1
+		if hasTwoCommits {
 			c.before = all[0]
 			c.now = all[len(all)-1]
-			hasRate = true
-		} else if !q.shared { // its target has grown, so it is not stuck
-			continue
 		}
-		changes = append(changes, c)
+		switch isDrained := latest[q].Next >= q.End; {
+		case isDrained && hasTwoCommits:
+			drained = append(drained, c)
+		case isDrained: // nothing of it was copied after the first commit
+		case hasTwoCommits:
+			changes = append(changes, c)
+			hasRate = true
+		case q.shared: // otherwise its target has grown, so it is not stuck
+			changes = append(changes, c)
+		}
 	}
-	switch trend := trendOf(changes); {
-	case hasDrainedOne && trend != Stuck:
+	trend := trendOf(changes)
+	fallsBehind := hasRate && trend.isGrowth() && trendOf(slices.Concat(changes, drained)).isGrowth()
+	switch {
+	case len(late) < len(sampled) && trend != Stuck && !fallsBehind:
 		return nil
 	case !hasRate && trend == Shrinking: // a single commit may cover a much longer time
 		late[0].err = fmt.Errorf("the workers committed its offset less than twice in %s", 2*commitInterval)

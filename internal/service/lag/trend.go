@@ -219,6 +219,8 @@ func trendOf(changes []change) Wait {
 	}
 }
 
+func (w Wait) isGrowth() bool { return w == Delayed || w == Growing }
+
 // grows reports whether a backlog grows at these rates.
 func grows(copied, written int64) bool { return float64(copied) < float64(written)*(1-rateNoise) }
 
