@@ -213,6 +213,25 @@ func (h salesHub) wantOnce(region *salesProducer) {
 	}
 }
 
+// awaitCopy writes one more record to each partition of a region, and waits until the target has them.
+func (h salesHub) awaitCopy(region *salesProducer) {
+	h.t.Helper()
+	const name = "awaited"
+	h.must((&salesProducer{name: name, client: region.client}).write(h.t.Context(), 1))
+	ctx, cancel := context.WithTimeout(h.t.Context(), time.Minute)
+	defer cancel()
+	reader := h.client(h.Target, kgo.ConsumeTopics("sales"))
+	for found := 0; found < settest.Partitions; {
+		fetches := reader.PollFetches(ctx)
+		h.must(fetches.Err())
+		for r := range fetches.RecordsAll() {
+			if strings.HasPrefix(string(r.Value), name) {
+				found++
+			}
+		}
+	}
+}
+
 func (h salesHub) wantHealthy(path string) {
 	h.t.Helper()
 	if status := h.run(path, 0, "status -o json"); !strings.Contains(status, `"lagSeconds"`) || strings.Contains(status, "lagIsUpperBound") {
@@ -433,6 +452,7 @@ func TestSharedTargets_WithTheJobsOfTwoRegions(t *testing.T) {
 	h.wantHealthy(dir)
 	h.rollBack(h.file("sales-2"), northJob)
 	h.must(errors.Join((&salesProducer{name: "later", client: north.client}).write(t.Context(), 1), northJob.CatchUp(t.Context())))
+	h.awaitCopy(east) // the lag is exact only if a copy is among the newest records, and the job has just written many
 	h.wantHealthy(h.file("sales"))
 	h.rollBack(h.file("sales"), eastJob)
 	h.wantOnce(east)
