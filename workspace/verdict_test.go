@@ -155,11 +155,15 @@ func TestRepair_CoversTheTruncationOfACompactedCopy(t *testing.T) {
 
 // adoptAgain loses the state topic, and adopts the connector with files that have no job.
 func (s *service) adoptAgain() {
+	s.removeJob()
+	s.loseStateTopic()
+	s.approve(migration.UpdateOptions{})
+}
+
+func (s *service) removeJob() {
 	text, err := os.ReadFile(s.path)
 	s.must(err)
 	s.must(os.WriteFile(s.path, regexp.MustCompile(`(?m)^(?:flink|positions):\n(?:[ #].*\n)*`).ReplaceAll(text, nil), 0o600))
-	s.loseStateTopic()
-	s.approve(migration.UpdateOptions{})
 }
 
 // adoptWithBacklog adopts the connector again while partition 0 is stuck. It returns the function that ends the stall.
@@ -200,6 +204,9 @@ func TestWatch_DoesNotProveFromTheStartIfAnAdoptedCopyLacksItsFirstRecords(t *te
 			}
 			s.write("orders", 1)
 			s.prove()
+			if why := s.expect(migration.StageProven, 0, "").Why; !strings.Contains(fmt.Sprint(why), "5 source offsets were not compared") {
+				t.Errorf("got %q, want the first records counted", why)
+			}
 
 			s.Edit(s.path, "\nconnector:", "\nconnector:\n  start: latest")
 			s.wantFirstOffsetsLeftOut(5)
@@ -213,6 +220,23 @@ func TestWatch_DoesNotProveFromTheStartIfAnAdoptedCopyLacksItsFirstRecords(t *te
 			s.must(err)
 		})
 	}
+}
+
+func TestWatch_LeadsToTheRepairOfTheFirstRecordsAfterAllStateIsLost(t *testing.T) {
+	s := newClone(t)
+	s.Idle("orders")
+	first := s.damageFirstRecords(5, func(r connecttest.Record) connecttest.Fault { return connecttest.DropRecord{Record: r} })
+	s.loseStateTopic()
+	fromStart := workspace.WatchOptions{FromStart: true}
+	if _, err := s.open().Watch(t.Context(), fromStart); !errors.Is(err, migration.ErrNotProven) || !strings.Contains(err.Error(), "first 5 source offsets") {
+		t.Fatalf("got %v, want the first records named, and no proof", err)
+	}
+	s.removeJob()
+	s.Edit(s.path, "\nconnector:", "\nconnector:\n  start: earliest")
+	if _, err := s.open().Watch(t.Context(), fromStart); !errors.Is(err, migration.ErrProofFailed) {
+		t.Fatalf("with the start in the files, got %v, want the fault", err)
+	}
+	s.wantRepairFrom(first)
 }
 
 // damageFirstRecords leaves only new records in partition 0 of the source, and gives the first n copies a fault. It returns the first offset.
@@ -372,6 +396,30 @@ func TestWatch_SaysThatDuplicatesFromBeforeLostStateAreNotCounted(t *testing.T) 
 			t.Errorf("with FromStart %t, got the limits %q, want %q among them", fromStart, p.Limits(), want)
 		}
 	}
+}
+
+func TestWatch_ReportsTheProblemOfACopyThatIsNotCompared(t *testing.T) {
+	s := newIdleClone(t)
+	s.Edit(s.path, "\nconnector:", "\nconnector:\n  verify: false")
+	wantExit := func(state string, want int) {
+		t.Helper()
+		for _, follow := range []*migration.FollowOptions{nil, {Every: time.Minute, For: time.Minute}} {
+			p, err := s.open().Watch(t.Context(), workspace.WatchOptions{Follow: follow})
+			if p != nil || migration.ExitStatus(err) != want {
+				t.Errorf("%s, with Follow %v: got %v and %v, want no proof and the exit status %d", state, follow, p, err, want)
+			}
+		}
+	}
+	wantExit("healthy", 0)
+
+	s.stopByHand()
+	wantExit("stopped by a person", migration.ExitDrift)
+
+	s.resumeByHand()
+	s.Worker.Inject(connecttest.FailTask{Record: connecttest.Record{Topic: "orders", Offset: s.sourceEnd("orders")}})
+	s.write("orders", 1)
+	s.expect(migration.StageFailed, migration.ExitNoProgress, "update --dry-run")
+	wantExit("failed", migration.ExitNoProgress)
 }
 
 func TestDryRun_LeadsToTheStatusIfTheConnectorHasReplacedTheJob(t *testing.T) {

@@ -112,6 +112,9 @@ func (s *Snapshot) keepOthersWork(ctx context.Context) {
 			continue
 		}
 		ours.Reread = ours.Reread || theirs.Reread
+		if ours.Omitted == loaded.Omitted {
+			ours.Omitted = theirs.Omitted
+		}
 		ours.Adopted = max(ours.Adopted, theirs.Adopted)
 		s.Progress.Topics[name] = ours
 		for partition, at := range theirs.Partitions {

@@ -80,6 +80,8 @@ type Verified struct {
 	Partial bool
 	// Reread says that the earlier records were compared later, as far as the source still had them.
 	Reread bool
+	// Omitted counts the source offsets that were left out then, because they precede the first copy.
+	Omitted int64
 	// Until is zero unless every partition has been compared.
 	Since, Until time.Time
 	HasRecords   bool

@@ -238,6 +238,7 @@ func (j *judgement) addVerified() {
 			forgotten = append(forgotten, c.Topic)
 		} else if v.Partial && v.Reread {
 			reread = append(reread, c.Topic)
+			beforeFirstCopy += v.Omitted
 		} else if v.Partial {
 			when := "the adoption"
 			if !v.Since.IsZero() {
@@ -262,11 +263,11 @@ func (j *judgement) addVerified() {
 	if len(forgotten) > 0 {
 		j.say("the state topic does not have the start of the copy of %s, so a proof covers only the records that were verified again", english.Few(forgotten))
 	}
-	if beforeFirstCopy > 0 {
-		j.say("%s", verify.DescribeUncompared(beforeFirstCopy, true))
-	}
 	if len(reread) > 0 {
 		j.say("the records of %s from before the adoption were compared only from the first one that both clusters had", english.Few(reread))
+	}
+	if beforeFirstCopy > 0 {
+		j.say("%s", verify.DescribeUncompared(beforeFirstCopy, true))
 	}
 	if foreign > 0 && !j.Problems.Has(OtherWriter) {
 		j.say("the target has %s of another producer", english.Count(foreign, "record"))

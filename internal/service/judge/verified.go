@@ -18,7 +18,7 @@ import (
 func verified(s *service.Snapshot, t *service.Topic, logs *service.Logs) Verified {
 	v := Verified{
 		Partial: t.Adopted, Reread: t.Progress.Reread, Since: t.Progress.Since, HasRecords: t.Progress.Journaled, Skipped: skippedRecords(t),
-		IsForgotten: t.IsForgotten && (t.Progress.Reread || len(t.Progress.Partitions) == 0),
+		IsForgotten: t.IsForgotten && (t.Progress.Reread || len(t.Progress.Partitions) == 0), Omitted: t.Progress.Omitted,
 	}
 	if t.Target == "" {
 		v.Unknown = service.UnknownTarget

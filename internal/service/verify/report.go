@@ -36,9 +36,8 @@ func (p *pass) conclude(reports []proof.PartitionReport, again searchResults) *R
 		}
 		reports[i] = p.withVerdict(t, r)
 		p.goal.keepExamples(&reports[i])
-		ledgerOmitsThem := t.Partition(partition).Ledger.Owed() >= service.ValueOf(whole.Next)
-		if whole.omitted > 0 && t.Adopted && ledgerOmitsThem && IsComplete(reports[i]) {
-			reports[i] = p.withLateStart(reports[i], whole)
+		if t.Adopted && IsComplete(reports[i]) {
+			reports[i] = p.withLateStart(t, reports[i], whole)
 		}
 		if isReread && !IsComplete(reports[i]) {
 			p.goal.rereading = true
@@ -55,16 +54,17 @@ func (p *pass) conclude(reports []proof.PartitionReport, again searchResults) *R
 	return v
 }
 
-// withLateStart adds to a complete report that an adopted copy begins after the source's first records. That may be intended,
-// so the ledger has no fault. But unless the files give a later start, a comparison from the start does not prove the copy.
-func (p *pass) withLateStart(r proof.PartitionReport, whole searchResult) proof.PartitionReport {
-	if !whole.lacksCopies || !p.o.FromStart || !p.MustExist {
-		r.Limits = append(slices.Clip(r.Limits), proof.Limit{Kind: proof.LimitDeletedStart, Count: whole.omitted, Detail: beforeFirstCopy})
-		return r
+// withLateStart adds to a complete report that a copy without a recorded start begins after the source's first records. That may be
+// intended, so the ledger has no fault. But unless the files give a later start, a comparison from the start does not prove the copy.
+func (p *pass) withLateStart(t *service.Topic, r proof.PartitionReport, whole searchResult) proof.PartitionReport {
+	switch unowed := whole.unowed(t); {
+	case whole.lacksCopies && p.o.FromStart && p.Start == "":
+		r.Outcome = proof.PartitionUnprovable
+		r.Reason = "the target has no unaltered copies of the first " + english.Count(whole.omitted, "source offset") + ", which is right only if the copy began later. " +
+			"If every topic must be copied from its first record, set connector.start to earliest, compare from the start again, repair the gap, and remove that setting"
+	case unowed > 0:
+		r.Limits = append(slices.Clip(r.Limits), proof.Limit{Kind: proof.LimitDeletedStart, Count: unowed, Detail: beforeFirstCopy})
 	}
-	r.Outcome = proof.PartitionUnprovable
-	r.Reason = "the target has no unaltered copies of the first " + english.Count(whole.omitted, "source offset") + ", which is right only if the copy began later. " +
-		"If every topic must be copied from its first record, set connector.start to earliest, compare from the start again, repair the gap, and remove that setting"
 	return r
 }
 

@@ -135,6 +135,14 @@ type searchResult struct {
 	lacksCopies bool
 }
 
+// unowed counts the omitted offsets, unless the partition's ledger has them.
+func (r searchResult) unowed(t *service.Topic) int64 {
+	if t.Partition(r.Source.Partition).Ledger.Owed() < service.ValueOf(r.Next) {
+		return 0
+	}
+	return r.omitted
+}
+
 type searchResults = map[offsetmap.TopicPartition]searchResult
 
 // findStarts makes the searches.
@@ -241,16 +249,20 @@ func (p *pass) reread(ctx context.Context) (searchResults, error) {
 		}
 	}
 	found, err := p.findStarts(ctx, searches, longestPass)
-	settled := map[string]int{}
-	for _, result := range found {
-		r := result.PartitionReport
-		p.noteWhole(ctx, p.byName[r.Source.Topic], r)
+	settled, unowed := map[string]int{}, map[string]int64{}
+	for tp, result := range found {
+		t, r := p.byName[tp.Topic], result.PartitionReport
+		p.noteWhole(ctx, t, r)
 		if isSettled(r) || IsFault(r) {
-			settled[r.Source.Topic]++
+			settled[t.Name]++
+			unowed[t.Name] += result.unowed(t)
 		}
 	}
 	for _, t := range p.topics {
-		t.Progress.Reread = t.Progress.Reread || t.Adopted && !p.o.Committed && settled[t.Name] == len(t.Partitions())
+		if t.Adopted && !p.o.Committed && settled[t.Name] == len(t.Partitions()) {
+			t.Progress.Reread = true
+			t.Progress.Omitted = unowed[t.Name]
+		}
 	}
 	return found, err
 }
