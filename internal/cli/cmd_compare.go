@@ -337,13 +337,17 @@ func comparisonTable(w io.Writer, r *compare.Report) {
 	}
 	printFindings(w, findings)
 	printGroups(w, r.Groups)
-	if len(limitClauses(limits)) > longestClauses {
-		for _, limit := range limits {
-			tables.Line(w, "limit: "+limit)
-		}
-		limits = []string{"see the limits above"}
-	}
+	limits = printLongLimits(w, limits)
 	tables.Line(w, verdictLine(r, limits))
+}
+
+// printLongLimits prints a line for each limit if they do not fit into the verdict's line. It returns the clauses for that line.
+func printLongLimits(w io.Writer, limits []string) []string {
+	if fitInLine(limits) {
+		return limits
+	}
+	tables.Lines(w, "limit: ", limits)
+	return []string{"see the limits above"}
 }
 
 func isStall(f compare.Finding) bool { return f.Kind == compare.FindingNothingCopied }
@@ -365,8 +369,10 @@ func outcomeRows(partitions []compare.Partition, wide bool) (rows [][]any) {
 	return rows
 }
 
-// longestClauses is how many columns the limits may add to the last line of a comparison.
+// longestClauses is how many columns the limits may add to the line of a verdict.
 const longestClauses = 140
+
+func fitInLine(limits []string) bool { return len(limitClauses(limits)) <= longestClauses }
 
 // printFindings prints one line for all findings with the same text. Those that block come first.
 func printFindings(w io.Writer, findings []compare.Finding) {

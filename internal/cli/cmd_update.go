@@ -160,7 +160,9 @@ func printUpdate(w io.Writer, r workspace.Result[*migration.Update], isDryRun bo
 		if len(u.Rewinds) > 0 {
 			since = "; a rewound partition is counted from its rewind"
 		}
-		fmt.Fprintf(w, "  %s%s\n", summaryOf(u.Proof), since)
+		summary, limits := summaryOf(u.Proof)
+		fmt.Fprintf(w, "  %s%s\n", summary, since)
+		tables.Lines(w, "  limit: ", limits)
 	}
 }
 

@@ -40,7 +40,7 @@ A saved position is checked before it is used, so a log that an unclean leader e
 truncated is a fault. --from-start compares again all that the source still has, for as
 long as that takes.
 
-The last line names what limits the verdict, such as another producer's records. Under
+The last lines name what limits the verdict, such as another producer's records. Under
 read_committed, watch waits up to half of --within for open source transactions to end.
 
 Partitions that were added after the start, and topics that the connector selected
@@ -249,25 +249,31 @@ func (a *app) watchSet(ctx context.Context, o workspace.WatchOptions, f watchFla
 	return errors.Join(err, a.printValue(documentsOf(a, results), func(w io.Writer) {
 		for _, r := range results {
 			var text string
+			var limits []string
 			switch {
 			case r.Value != nil:
-				text = summaryOf(r.Value)
+				text, limits = summaryOf(r.Value)
 			case r.Err != nil:
 				text = "not compared"
 			default:
 				text = "skipped: not started, rolled back, stopped on purpose, or connector.verify is false"
 			}
 			fmt.Fprintf(w, "%s\t%s\n", escape.Name(r.Name), text)
+			tables.Lines(w, "\tlimit: ", limits)
 		}
 	}))
 }
 
-// printRound prints one line for a round of watch --follow.
+// printRound prints the summary of a round of watch --follow.
 func (a *app) printRound(p *migration.Proof, verdict error) error {
 	if a.metrics != nil {
 		a.metrics.Proof(p)
 	}
-	a.note("%s %s", p.CreatedAt, summaryOf(p))
+	summary, limits := summaryOf(p)
+	a.note("%s %s", p.CreatedAt, summary)
+	for _, limit := range limits {
+		a.note("  limit: %s", escape.Line(limit))
+	}
 	for _, d := range p.Disruptions {
 		a.note("warning: %s", escape.Line(d.Detail))
 	}
@@ -278,8 +284,8 @@ func (a *app) printRound(p *migration.Proof, verdict error) error {
 	return nil
 }
 
-// summaryOf describes a proof in one line.
-func summaryOf(p *migration.Proof) string {
+// summaryOf describes a proof in one line. If the limits do not fit, it returns them for the lines below.
+func summaryOf(p *migration.Proof) (line string, limits []string) {
 	var open []offsetmap.TopicPartition
 	for _, one := range p.Partitions {
 		if !history.IsSuccess(one.Outcome) && one.Outcome != "nothing-to-copy" {
@@ -287,11 +293,16 @@ func summaryOf(p *migration.Proof) string {
 		}
 	}
 	clauses := p.Limits()
+	if !fitInLine(clauses) {
+		limits = clauses
+		clauses = []string{"see the limits below"}
+	}
 	if len(open) > 0 {
 		clauses = append(clauses, "no proof of "+english.List(open, 3))
 	}
-	return fmt.Sprintf("%s: %s, %d copied, missing %d, pending %d, duplicates %d%s%s%s",
+	line = fmt.Sprintf("%s: %s, %d copied, missing %d, pending %d, duplicates %d%s%s%s",
 		outcomeLabel(p), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Pending, p.Repeated, otherFaults(p), otherRecords(p), limitClauses(clauses))
+	return line, limits
 }
 
 // otherFaults continues a list of counts with those that a healthy copy does not have.
@@ -423,6 +434,7 @@ func proofEnd(w io.Writer, p *migration.Proof) {
 	if p.Plan != "" {
 		fmt.Fprintf(w, "plan %s\n", p.Plan)
 	}
+	limits := printLongLimits(w, p.Limits())
 	fmt.Fprintf(w, "%s: ", outcomeLabel(p))
 	if p.Shard != nil {
 		fmt.Fprintf(w, "shard %s, ", p.Shard)
@@ -432,7 +444,7 @@ func proofEnd(w io.Writer, p *migration.Proof) {
 	}
 	fmt.Fprintf(w, "%s, %s, %d copied, missing %d, altered %d, out of order %d, duplicates %d%s%s%s\n",
 		english.Count(len(p.Partitions), "partition"), english.Count(p.Records, "record"),
-		p.Copied, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, otherRecords(p), acceptedLoss(p), limitClauses(p.Limits()))
+		p.Copied, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, otherRecords(p), acceptedLoss(p), limitClauses(limits))
 }
 
 // watchFlags are the flags of watch.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
 func TestWatch_OnADirectory(t *testing.T) {
@@ -88,7 +89,8 @@ func TestWatch_OnADirectory(t *testing.T) {
 func TestSummaryOf_NamesEachKindOfLoss(t *testing.T) {
 	t.Parallel()
 	p := &migration.Proof{ProofCounts: migration.ProofCounts{Altered: 1, OutOfOrder: 2}, Lost: 3}
-	if got, want := summaryOf(p), "altered 1, out of order 2, accepted as lost 3"; !strings.HasSuffix(got, want) {
+	got, _ := summaryOf(p)
+	if want := "altered 1, out of order 2, accepted as lost 3"; !strings.HasSuffix(got, want) {
 		t.Errorf("got %q, want it to end with %q", got, want)
 	}
 }
@@ -99,5 +101,31 @@ func TestProofEnd_DoesNotDenyTheWaiverOfAnUnprovablePartition(t *testing.T) {
 	proofEnd(&out, &migration.Proof{Partitions: []migration.PartitionProof{{Outcome: "unprovable"}}})
 	if !strings.HasSuffix(out.String(), "duplicates 0\n") {
 		t.Errorf("got %q, want no count of accepted losses", &out)
+	}
+}
+
+func TestLongLimitsGetALineEach(t *testing.T) {
+	t.Parallel()
+	limits := []migration.Limit{{Kind: migration.LimitResumed, Count: 30}, {Kind: migration.LimitRepaired}, {Kind: migration.LimitAdopted}}
+	p := &migration.Proof{Outcome: "proven", Partitions: []migration.PartitionProof{{Outcome: "proven", Limits: limits}}}
+	const lines = `(?: *limit: [^;\n]+\n){3}`
+	for name, tt := range map[string]struct {
+		print func(io.Writer)
+		want  string
+	}{
+		"a proof": {func(w io.Writer) { proofEnd(w, p) }, lines + `proven: [^;]*; see the limits above\n$`},
+		"a round": {func(w io.Writer) { _ = (&app{errs: w}).printRound(p, nil) }, `proven: [^;]*; see the limits below\n` + lines + `$`},
+		"an update": {
+			func(w io.Writer) {
+				printUpdate(w, workspace.Result[*migration.Update]{Value: &migration.Update{Proof: p}}, false)
+			},
+			`proven: [^;]*; see the limits below\n` + lines + `$`,
+		},
+	} {
+		var out strings.Builder
+		tt.print(&out)
+		if !regexp.MustCompile(tt.want).MatchString(out.String()) {
+			t.Errorf("%s: got %q, want a match of %s", name, &out, tt.want)
+		}
 	}
 }
