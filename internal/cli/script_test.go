@@ -80,7 +80,7 @@ var sampleScripts = []string{
 //	fault none                   removes the last such fault
 //	config NAME KEY VALUE        sets a key of the connector's config, outside the program
 //	commit GROUP TOPIC-N OFFSET  a consumer group's offset, on the source
-//	moves GROUP TOPIC-N OFFSET   the same, once the program has read the group
+//	moves GROUP TOPIC-N OFFSET   the same, between the program's next two reads of the group
 //	forget GROUP                 the source's group is deleted
 //	transacted TOPIC-N COUNT     produces that many records on the source, in a transaction that ends
 //	opened TOPIC-N COUNT         produces that many records on the target, in a transaction that stays open

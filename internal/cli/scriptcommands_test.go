@@ -320,8 +320,14 @@ func lockedCommand(ts *testscript.TestScript, neg bool, args []string) {
 var metricsAt = regexp.MustCompile(`^metrics: (http://\S+)$`)
 
 // scrapedCommand runs the program and scrapes its metrics continuously. It prints the last scrape,
-// and discards the program's output.
+// and discards the program's output. If the arguments begin with pairs of "until TEXT", the last scrape
+// is the first that has all those texts, and the program is then interrupted.
 func scrapedCommand(ts *testscript.TestScript, neg bool, args []string) {
+	var awaited []string
+	for len(args) > 1 && args[0] == "until" {
+		awaited = append(awaited, args[1])
+		args = args[2:]
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	cmd := programOf(ctx, ts, args)
@@ -335,12 +341,17 @@ func scrapedCommand(ts *testscript.TestScript, neg bool, args []string) {
 			ts.Logf("%s", lines.Text())
 			continue
 		}
-		for { // the program runs until --for has passed
+		for {
 			text, err := scrape(ctx, at[1])
 			if err != nil {
 				break
 			}
 			last = text
+			isLacking := func(want string) bool { return !strings.Contains(text, want) }
+			if len(awaited) > 0 && !slices.ContainsFunc(awaited, isLacking) {
+				ts.Check(cmd.Process.Signal(os.Interrupt))
+				break
+			}
 			time.Sleep(20 * time.Millisecond)
 		}
 	}

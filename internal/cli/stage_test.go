@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -422,39 +423,26 @@ func (d discard) Header() http.Header         { return d.header }
 func (d discard) Write(b []byte) (int, error) { return len(b), nil }
 func (d discard) WriteHeader(int)             {}
 
-// movesCommand commits an offset, as a running job would, as soon as the program has read the
-// group.
+// movesCommand commits an offset, as a running job would, between the program's next two reads of the group.
+// The second read waits for the commit.
 func movesCommand(ts *testscript.TestScript, neg bool, args []string) {
 	usage(ts, neg, len(args) == 3, "moves GROUP TOPIC-PARTITION OFFSET")
-	s := stageOf(ts)
+	source, t := stageOf(ts).source, storyOf(ts).t
 	topic, p := partition(ts, args[1])
 	at := int64(number(ts, args[2]))
-	looked, done := make(chan struct{}, 1), make(chan error, 1)
-	watch := s.source.Fault(kfake.Fault{
-		Keys: []kmsg.Key{kmsg.OffsetFetch}, Group: args[0], Count: -1, Err: kerr.UnknownServerError,
-		When: func(kmsg.Request) bool {
-			select {
-			case looked <- struct{}{}:
-			default:
-			}
-			return false
-		},
-	})
-	ctx, cancel := within()
-	go func() {
-		select {
-		case <-looked:
-			done <- s.source.commit(ctx, args[0], topic, p, at)
-		case <-ctx.Done():
-			done <- ctx.Err()
+	var reads atomic.Int32
+	source.ControlKey(kmsg.OffsetFetch.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		isGroup := func(g kmsg.OffsetFetchRequestGroup) bool { return g.Group == args[0] }
+		if slices.ContainsFunc(r.(*kmsg.OffsetFetchRequest).Groups, isGroup) && reads.Add(1) == 2 {
+			source.SleepControl(func() {
+				ctx, cancel := within()
+				defer cancel()
+				if err := source.commit(ctx, args[0], topic, p, at); err != nil {
+					t.Errorf("group %s was not moved: %v", args[0], err)
+				}
+			})
 		}
-	}()
-	ts.Defer(func() {
-		defer cancel()
-		watch.Remove()
-		if err := <-done; err != nil {
-			ts.Logf("group %s was never looked at, or not moved: %v", args[0], err)
-		}
+		return nil, nil, false
 	})
 }
 
