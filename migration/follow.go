@@ -106,7 +106,8 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 	stores := func() []*statetopic.Store {
 		return collect.Without([]*statetopic.Store{w.judge.Store}, func(s *statetopic.Store) bool { return s == nil })
 	}
-	var verdict error
+	var verdict error    // of the last proof
+	var problem error    // of the last round, if that has compared nothing
 	var journaled *Proof // the last proof in the journal
 	every, ends := cmp.Or(o.Every, defaultEvery), time.Now().Add(cmp.Or(length, math.MaxInt64))
 	w.o.Quiet = max(every, shortestRound)
@@ -114,13 +115,15 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 		w.o.Within = max(min(w.o.Quiet, time.Until(ends)), shortestRound)
 		w.longestRound = min(longestRound, time.Until(ends))
 		p, err := w.compare(ctx)
-		switch isFinal := last == nil || errors.Is(err, outcome.ErrNotInService) || errors.As(err, new(*RefusedError)); {
+		problem = nil
+		hasBegun := last != nil || w.wasIdle
+		switch isFinal := !hasBegun || errors.Is(err, outcome.ErrNotInService) || errors.As(err, new(*RefusedError)); {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case p == nil && (err == nil || isFinal):
 			return err
 		case p == nil:
-			verdict = prefixed("follow", err)
+			problem = prefixed("follow", err)
 			m.log.WarnContext(ctx, "this round has compared nothing", "connector", m.connector, "error", err)
 			return nil
 		}
@@ -147,7 +150,7 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 	})
 	switch {
 	case err == nil || errors.Is(err, errFault):
-		err = verdict
+		err = cmp.Or(problem, verdict)
 	case ctx.Err() != nil && errors.Is(err, context.Canceled):
 		err = restapi.WithText(err, "the comparison was stopped") // the usual way to end early
 	default:

@@ -34,7 +34,8 @@ func (w *watcher) verify(ctx context.Context) (*Proof, error) {
 	}
 	wasReread := w.o.FromStart && len(v.Partitions) > 0
 	hasNoProof := v.Idle && !wasReread && !errors.Is(v.Err(), ErrProofFailed)
-	if hasNoProof && w.isRound {
+	w.wasIdle = w.wasIdle || hasNoProof
+	if hasNoProof && w.omitsLag { // the caller reads the status itself
 		return nil, nil //nolint:nilnil // see above
 	}
 	read := judge.Read
@@ -51,7 +52,7 @@ func (w *watcher) verify(ctx context.Context) (*Proof, error) {
 	m.journalRepair(ctx, w.plan, now.Record)
 	if hasNoProof {
 		s := m.statusOf(now, w.plan)
-		return nil, hint.Next(s.stageErr(), "%s, %s", hint.Step(s.Next.Command), s.Next.Why)
+		return nil, hint.Next(s.Err(), "%s, %s", hint.Step(s.Next.Command), s.Next.Why)
 	}
 	p := m.proofOf(v)
 	p.Lost += now.LostInEndedTopics

@@ -166,7 +166,9 @@ type watcher struct {
 	earlier    history.Proofs   // those that the journal had when the last comparison began
 
 	// isNoted says that the judge's store has the last comparison.
-	isNoted  bool
+	isNoted bool
+	// wasIdle says that the connector was not to be compared at least once, so that only its status was read.
+	wasIdle  bool
 	topicIDs map[string]offsetmap.TopicID // of the last comparison's source topics
 	lag      lagSeries
 

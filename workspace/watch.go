@@ -93,13 +93,6 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 	if proof != nil && successor(s, plan) != "" { // the exit status 1 makes a Job watch the new plan
 		return nil, fmt.Errorf("plan %s has been replaced, so its proof was not saved: watch again to prove the new plan", plan.Digest)
 	}
-	if proof == nil && verdict == nil { // without a comparison, only the status can show a problem
-		status, err := w.Status(ctx)
-		if err != nil {
-			return nil, err
-		}
-		return nil, status.Err()
-	}
 	if proof == nil || proof.Plan == "" {
 		return proof, verdict
 	}
