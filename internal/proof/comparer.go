@@ -115,8 +115,9 @@ type Comparer struct {
 	faultsAreAmbiguous bool // a fault may be due to equal records that are further apart than the window
 
 	firstSkip firstSkip
-	// deletedTo is the offset after the records that a hole has made unprovable before any fault.
-	deletedTo int64
+	// firstGap is the first skip that no hole explains. hasHiddenGaps says that a hole has explained one.
+	firstGap      firstSkip
+	hasHiddenGaps bool
 	// faultsAreFinal says that no skip is noted, because no recheck could refute it; see [firstSkip].
 	faultsAreFinal  bool
 	hasEarlierStart bool // see [copyStart]
@@ -124,9 +125,11 @@ type Comparer struct {
 	hasUnreadEarlier bool
 	// sourceIsCompacted says that a record that was added may be gone before the copier reads it.
 	sourceIsCompacted bool
-	// inOrderTo is known from an earlier attempt. No target record below it shows a skip.
-	inOrderTo inOrderTo
-	runs      inOrderRuns
+	// inOrderTo is known from an earlier attempt. No target record below it shows a skip,
+	// except that a hole may hide the copies of the records before inOrderFrom.
+	inOrderTo   inOrderTo
+	inOrderFrom int64
+	runs        inOrderRuns
 	// duplicateIsAmbiguous says that a duplicate equals several source records, and no new record has followed in order.
 	duplicateIsAmbiguous bool
 	restamped            bool // an altered copy has another timestamp
@@ -183,11 +186,6 @@ func (c *Comparer) Source(p Print) {
 	}
 	c.tally.add(c.zone(c.src.len()), pending, 1)
 	c.src.push(p)
-	if p.offset < c.inOrderTo.from {
-		c.markUnprovable(c.src.len())
-		c.moveHead(c.src.len())
-		return
-	}
 	if c.skippingToMatch() {
 		c.skipToMatch()
 		return
@@ -334,7 +332,7 @@ func (c *Comparer) applyRules(t Print) bool {
 	reach := min(c.src.len(), c.windowEnd())
 	windowIsRead := reach == c.windowEnd() || settled
 	first, known := c.findInWindow(t.sum)
-	explained := t.offset < c.inOrderTo.target // an earlier attempt has shown that it skips nothing
+	explained := t.offset < c.inOrderTo.target && !c.isInHole() // an earlier attempt has shown that it skips nothing
 	if known && first < c.head && !explained && c.maySkip() && c.checksRun(first) {
 		if !windowIsRead {
 			return false // the run may be in source records that are not read yet
@@ -349,6 +347,10 @@ func (c *Comparer) applyRules(t Print) bool {
 		c.repeat(first, t)
 	case known && explained:
 		c.duplicate(first, t)
+	case known && c.isInHole() && c.src.offsets.at(first) > c.inOrderFrom:
+		c.flushUnmatched()
+		c.skipWithoutMatch(c.src.offsets.position(c.inOrderFrom), t)
+		return c.applyRules(t)
 	case known && c.maySkip():
 		c.flushUnmatched()
 		c.matchAhead(first, t)
@@ -366,6 +368,12 @@ func (c *Comparer) applyRules(t Print) bool {
 		c.passPairs()
 	}
 	return true
+}
+
+// isInHole reports whether a hole may hide the head's copy, although an earlier attempt has found the later
+// records in order. A skip then ends at the first of those.
+func (c *Comparer) isInHole() bool {
+	return c.hole > 0 && c.head < c.src.len() && c.src.offsets.at(c.head) < c.inOrderFrom
 }
 
 // matchHead is rule 1.

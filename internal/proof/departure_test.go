@@ -2,6 +2,7 @@ package proof
 
 import (
 	"slices"
+	"sync"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -61,6 +62,41 @@ func TestARewoundCopierIsNotFailedAfterTheTargetHasDeletedItsFirstCopies(t *test
 				if _, p := onlyPartition(t, o); p.Outcome != tt.want || p.Counts.Unprovable != tt.unprovable {
 					t.Errorf("window %d: %s (%s), %+v; want %s with %d unprovable records", window, p.Outcome, p.Reason, p.Counts, tt.want, tt.unprovable)
 				}
+			}
+		})
+	}
+}
+
+func TestARewindAfterAHoleIsAcceptedWhileRetentionAdvances(t *testing.T) {
+	t.Parallel()
+	const topic, deleted, n = "orders", 2 * minBefore, 2*minBefore + 20
+	rs := records(topic, 0, 0, n)
+	for name, tt := range map[string]struct{ source, target int64 }{
+		"on the source":        {1, deleted},
+		"on the target":        {0, deleted + 1},
+		"up to the first copy": {0, deleted + 10},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := startClusters(t)
+			c.topic(topic, 1, nil)
+			writeAll(t, c.source, copyOf(rs...))
+			writeAll(t, c.target, copyOf(rs[:deleted+10]...))
+			c.target.deleteBefore(t, topic, deleted)
+			rewind := sync.OnceFunc(func() {
+				c.source.deleteBefore(t, topic, tt.source)
+				c.target.deleteBefore(t, topic, tt.target)
+				writeAll(t, c.target, copyOf(slices.Concat(rs[deleted+12:deleted+15], rs[deleted+10:])...))
+			})
+			o := c.proof(c.from(topic, 0, 0, n, 0))
+			o.Window = 1
+			o.Progress = func(p Progress) {
+				if p.Counts.Copied == 10 {
+					rewind()
+				}
+			}
+			if _, p := onlyPartition(t, o); p.Outcome != PartitionUnprovable || p.Counts.Unprovable != tt.target-tt.source {
+				t.Errorf("%s (%s), %+v; want only the deleted copies unprovable", p.Outcome, p.Reason, p.Counts)
 			}
 		})
 	}

@@ -211,7 +211,7 @@ func (p *partition) rechecked(final bool) bool {
 			r.order.earlierStart = p.learned.start.earlierStart
 		}
 		if c.tally.ofBothZones()[reordered] > 0 {
-			r.order.deletedTo = c.deletedTo
+			r.order.firstGap = c.firstGap
 		}
 	}
 	s.running = r
@@ -337,16 +337,18 @@ func (r *runner) recheck(ctx context.Context, rechecks slots) {
 // skipped records after the Comparer has read them, and before the copier has.
 //
 // The rule would wait for ever for a record whose copy the target's retention has deleted. If a later
-// record seems to be out of order, the rule therefore begins after such records, which stay unprovable.
+// record seems to be out of order, the rule therefore begins at the first skip that no hole explains.
 
-// inOrderTo says that the source records from one offset up to source are on the target, in order, below target.
-type inOrderTo struct{ from, source, target int64 }
+// inOrderTo says that the source records below one offset are on the target, in order, below another.
+type inOrderTo struct{ source, target int64 }
 
 // firstSkip is where the rule waits for a record that the Comparer has skipped.
 type firstSkip struct {
 	inOrderTo
+	from         int64 // the source offset at which the rule has begun
 	awaited      sum
 	exists       bool
+	followsHole  bool // a hole has made earlier records unprovable
 	mayBeRefuted bool // the rule may get further now
 	checked      bool // a recheck has applied the rule
 	atTail       bool // the rule's last match was the target's last record
@@ -355,12 +357,32 @@ type firstSkip struct {
 // noteFirstSkip is called before the head is skipped.
 func (c *Comparer) noteFirstSkip() {
 	if skip := &c.firstSkip; !skip.exists && !c.faultsAreFinal && !c.done && c.head < c.src.len() {
-		head := c.src.record(c.head)
-		skip.inOrderTo = inOrderTo{c.inOrderTo.from, head.offset, c.classifiedTo}
-		skip.awaited = head.sum
-		skip.exists = true
+		*skip = c.skipOf(c.src.record(c.head))
 		skip.mayBeRefuted = c.hasEarlierStart || c.sourceIsCompacted
 	}
+}
+
+// noteFirstGap is called after the skip that a target record has shown.
+func (c *Comparer) noteFirstGap(by Print) {
+	for _, id := range c.newGapIndexes {
+		switch gap := c.gaps.at(id); {
+		case gap.state == unprovable:
+			c.hasHiddenGaps = true
+		case !c.firstGap.exists:
+			c.firstGap = c.skipOf(gap.Print)
+			c.firstGap.target = by.offset // a search has let later records pass
+		}
+	}
+}
+
+func (c *Comparer) skipOf(skipped Print) firstSkip {
+	at := inOrderTo{skipped.offset, c.classifiedTo}
+	return firstSkip{inOrderTo: at, from: at.source, awaited: skipped.sum, exists: true, followsHole: c.hasHiddenGaps}
+}
+
+// waitsInHole reports whether the rule waits for a record whose copy may be deleted, before a gap that no hole explains.
+func (s firstSkip) waitsInHole(firstGap firstSkip) bool {
+	return firstGap.followsHole && s.source < firstGap.source
 }
 
 // orderCheck is the part of a recheck that applies the rule.
@@ -370,12 +392,21 @@ type orderCheck struct {
 	earlierStart int64
 	// unconfirmed says that every skip may be due to equal records that are further apart than the window.
 	unconfirmed bool
-	// deletedTo is that of the Comparer, if a record seems to be out of order.
-	deletedTo    int64
+	// firstGap is that of the Comparer, if a record seems to be out of order.
+	firstGap     firstSkip
 	refutesSkips bool
 }
 
 func (r *recheck) checkOrder(ctx context.Context) {
+	x := r.order
+	r.applyRule(ctx)
+	if !x.refutesSkips && x.waitsInHole(x.firstGap) {
+		x.firstSkip = x.firstGap
+		r.applyRule(ctx)
+	}
+}
+
+func (r *recheck) applyRule(ctx context.Context) {
 	x := r.order
 	earlierStart := x.earlierStart
 	x.earlierStart = unknownOffset
@@ -385,12 +416,8 @@ func (r *recheck) checkOrder(ctx context.Context) {
 		x.exists = false // the awaited record has expired
 		return
 	}
-	from := inOrderTo{x.from, x.source, max(x.target, r.targetFrom)}
+	from := inOrderTo{x.source, max(x.target, r.targetFrom)}
 	at, awaited := r.matchInOrder(ctx, from)
-	if awaited != nil && awaited.offset < x.deletedTo {
-		from = inOrderTo{x.deletedTo, x.deletedTo, r.targetFrom}
-		at, awaited = r.matchInOrder(ctx, from)
-	}
 	x.inOrderTo = at
 	skipWasMistaken := x.unconfirmed && !r.confirmed && at != from
 	if x.refutesSkips = awaited == nil || skipWasMistaken; x.refutesSkips {
@@ -402,10 +429,11 @@ func (r *recheck) checkOrder(ctx context.Context) {
 	if earlierStart == unknownOffset || r.next < r.sourceStart || earlierStart < r.targetStart {
 		return
 	}
-	if at, awaited = r.matchInOrder(ctx, inOrderTo{0, r.next, earlierStart}); awaited == nil {
+	if at, awaited = r.matchInOrder(ctx, inOrderTo{r.next, earlierStart}); awaited == nil {
 		x.inOrderTo = at
 		x.refutesSkips = true
 		x.earlierStart = earlierStart
+		x.from = r.next
 	}
 }
 
@@ -419,7 +447,7 @@ func (r *recheck) matchInOrder(ctx context.Context, at inOrderTo) (_ inOrderTo, 
 		}
 		r.scan(ctx, targetSide, at.target, r.targetTo, searchBytes, func(t Print) bool {
 			if t.sum == due[0].sum {
-				at = inOrderTo{at.from, due[0].offset + 1, t.offset + 1}
+				at = inOrderTo{due[0].offset + 1, t.offset + 1}
 				due = due[1:]
 			}
 			return len(due) == 0
@@ -437,7 +465,7 @@ func (p *partition) restartInOrder(x *orderCheck) {
 		Alignment: p.Start, earlierStart: unknownOffset,
 		hasEqualRecords: found.hasEqualRecords, sharesTimestamp: found.sharesTimestamp, mayBeEarlierCopy: found.mayBeEarlierCopy,
 	}
-	if x.from == 0 {
+	if !x.followsHole {
 		start.Target = p.firstRead // no copy that is needed has expired
 	}
 	if x.earlierStart != unknownOffset {
@@ -446,6 +474,9 @@ func (p *partition) restartInOrder(x *orderCheck) {
 		start.Guessed = found.hasEqualRecords
 	}
 	p.restartWith = new(p.learned)
+	if isFirst := p.learned.inOrderTo == (inOrderTo{}); isFirst || x.from < p.learned.inOrderFrom {
+		p.restartWith.inOrderFrom = x.from
+	}
 	p.restartWith.inOrderTo = x.inOrderTo
 	p.restartWith.start = start
 }

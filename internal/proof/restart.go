@@ -17,8 +17,9 @@ type restartFacts struct {
 	// sourceRepeats says that the source may repeat a sequence.
 	sourceRepeats bool
 	// start says where the copy begins, if an aligner or a recheck has found that.
-	start     *copyStart
-	inOrderTo inOrderTo
+	start       *copyStart
+	inOrderTo   inOrderTo
+	inOrderFrom int64
 }
 
 // newAttempt makes the partition at an index of r.parts. Previous is the attempt that it replaces, if any.
@@ -39,6 +40,7 @@ func (r *runner) newAttempt(index int, spec Partition, known restartFacts, previ
 	p.id = index
 	p.previous = previous
 	p.learned = known
+	p.cmp.inOrderFrom = known.inOrderFrom
 	p.cmp.inOrderTo = known.inOrderTo
 	p.cmp.share(&r.memory)
 	if m := p.From; m != nil && r.Incremental && previous == nil {

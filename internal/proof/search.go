@@ -72,6 +72,9 @@ func (c *Comparer) Conclude(x *Search, complete bool) {
 		c.queue = queue{items: slices.Concat(s.waiting(), c.queue.waiting()), records: s.len() + c.queue.records}
 		s.queue = queue{}
 		s.passTo = x.at
+		if c.isInHole() {
+			s.passTo = min(x.at, c.inOrderFrom)
+		}
 		c.skipToMatch()
 		return
 	}

@@ -14,7 +14,6 @@ func (c *Comparer) skipTo(to int, by Print) {
 		c.markUnprovable(to)
 		return
 	}
-	earlier := c.tally.ofBothZones()
 	if c.hole < int64(to-c.head) {
 		c.noteSuspect(by)
 	}
@@ -26,20 +25,7 @@ func (c *Comparer) skipTo(to int, by Print) {
 		c.pairAltered()
 	}
 	c.hideInHole()
-	if earlier[missing]+earlier[altered]+earlier[reordered] == 0 {
-		c.noteDeleted()
-	}
-}
-
-// noteDeleted moves deletedTo past the first new gaps, as far as they are unprovable.
-func (c *Comparer) noteDeleted() {
-	for _, id := range c.newGapIndexes {
-		gap := c.gaps.at(id)
-		if gap.state != unprovable {
-			return
-		}
-		c.deletedTo = gap.offset + 1
-	}
+	c.noteFirstGap(by)
 }
 
 // skipAroundSubsequence is rule 1 for skipped records. It reports whether the rule applies.
@@ -126,8 +112,8 @@ func (c *Comparer) fill(id int32, target int64, late bool) {
 	if late {
 		c.tally.add(c.zone(p.position), reordered, 1)
 		c.addExample(OutOfOrder, p.position, p.offset, target)
-		if skip := &c.firstSkip; skip.exists && skip.source < c.deletedTo {
-			skip.mayBeRefuted = true
+		if c.firstSkip.exists && c.firstSkip.waitsInHole(c.firstGap) {
+			c.firstSkip.mayBeRefuted = true
 		}
 	}
 }
