@@ -228,8 +228,8 @@ func TestWatch_LeadsToTheRepairOfTheFirstRecordsAfterAllStateIsLost(t *testing.T
 	first := s.damageFirstRecords(5, func(r connecttest.Record) connecttest.Fault { return connecttest.DropRecord{Record: r} })
 	s.loseStateTopic()
 	fromStart := workspace.WatchOptions{FromStart: true}
-	if _, err := s.open().Watch(t.Context(), fromStart); !errors.Is(err, migration.ErrNotProven) || !strings.Contains(err.Error(), "first 5 source offsets") {
-		t.Fatalf("got %v, want the first records named, and no proof", err)
+	if _, err := s.open().Watch(t.Context(), fromStart); !errors.Is(err, migration.ErrNotProven) || !strings.Contains(err.Error(), "remove the sections flink and positions") {
+		t.Fatalf("got %v, want no proof, and the way to a repair", err)
 	}
 	s.removeJob()
 	s.Edit(s.path, "\nconnector:", "\nconnector:\n  start: earliest")
@@ -263,6 +263,14 @@ func TestWatch_CountsTheFirstRecordsOfAnAdoptedCopyThatTheTargetHasDeleted(t *te
 	s.must(s.Target.DeleteRecords("orders", 0, 3))
 	s.adoptAgain()
 	s.wantFirstOffsetsLeftOut(3)
+
+	s.expire("orders", 3)
+	s.write("orders", 1)
+	_, err := s.open().Watch(t.Context(), workspace.WatchOptions{FromStart: true})
+	s.must(err)
+	if why := s.expect(migration.StageProven, 0, "").Why; !strings.Contains(fmt.Sprint(why), "3 source offsets were not compared") {
+		t.Errorf("after those records have expired, got %q, want them still counted", why)
+	}
 }
 
 // wantFirstOffsetsLeftOut requires a proof from the start that counts n offsets of partition 0 as not compared.
@@ -395,6 +403,18 @@ func TestWatch_SaysThatDuplicatesFromBeforeLostStateAreNotCounted(t *testing.T) 
 		if want := (migration.Limit{Kind: migration.LimitAdopted}); !slices.Contains(p.Partitions[0].Limits, want) {
 			t.Errorf("with FromStart %t, got the limits %q, want %q among them", fromStart, p.Limits(), want)
 		}
+	}
+}
+
+func TestUpdate_ApprovesTheStopThatAPersonHasMade(t *testing.T) {
+	s := newClone(t)
+	s.stopByHand()
+	s.setState("stopped")
+	if next := s.expect(migration.StageStopped, migration.ExitDrift, "update --dry-run").Next; strings.Contains(next.Why, "connector.state") {
+		t.Errorf("got the advice %q, although the files have that setting", next.Why)
+	}
+	if draft, _ := s.approve(migration.UpdateOptions{}); !strings.Contains(fmt.Sprint(draft.Notes), "stays stopped") {
+		t.Errorf("got the notes %q, want what the update approves", draft.Notes)
 	}
 }
 

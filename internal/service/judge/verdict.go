@@ -478,7 +478,9 @@ func (j *judgement) stageOfProblems() stage.Stage {
 func (j *judgement) stepForProblems() stage.Step {
 	var all []remedy
 	for _, p := range j.Problems {
-		if isCommitted := p.Kind == ExpiringStopped && j.Wanted == statetopic.Running && len(j.ToUpdate) > 0; !isCommitted {
+		filesSayRunning := p.Kind == ExpiringStopped && j.Wanted == statetopic.Running
+		filesSayStopped := p.Kind == Halted && j.Wanted == statetopic.Stopped
+		if isCommitted := (filesSayRunning || filesSayStopped) && len(j.ToUpdate) > 0; !isCommitted {
 			all = append(all, remedies[p.Kind])
 		}
 	}

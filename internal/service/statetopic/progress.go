@@ -75,7 +75,7 @@ type TopicProgress struct {
 	ComparedAt time.Time `json:"provenAt,omitzero"`
 	// Reread says that the ledgers of an adopted topic also have its earlier records, as far as the source still had them.
 	Reread bool `json:"reread,omitempty"`
-	// Omitted counts the source offsets before the first copy that this reading has found, unless the ledgers count them.
+	// Omitted counts the source offsets before the first copy that such a reading has left out, unless the ledgers count them.
 	Omitted int64 `json:"omitted,omitempty"`
 	// Adopted is the number of partitions at the adoption. Later ones are copied from their first record.
 	Adopted int `json:"adopted,omitempty"`

@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/judge"
+	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/text/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -28,6 +29,9 @@ func (u *updater) noteConsequences(ctx context.Context) error {
 	topics := slices.DeleteFunc(u.Topics(u.wanted), func(t *service.Topic) bool { return t.IsDeleted() || slices.Contains(u.Added, t.Name) })
 	if len(u.Added) > 0 && u.Record.Origin != "" {
 		u.note("a rollback does not return %s to Flink", english.Few(u.Added))
+	}
+	if u.State == statetopic.Stopped && u.Record.Phase == statetopic.Running && u.Exists && !u.does(Stop) {
+		u.note("the connector is stopped already, and stays stopped")
 	}
 	u.noteLostState(topics)
 	for _, t := range u.starting() {

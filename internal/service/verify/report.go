@@ -59,9 +59,13 @@ func (p *pass) conclude(reports []proof.PartitionReport, again searchResults) *R
 func (p *pass) withLateStart(t *service.Topic, r proof.PartitionReport, whole searchResult) proof.PartitionReport {
 	switch unowed := whole.unowed(t); {
 	case whole.lacksCopies && p.o.FromStart && p.Start == "":
+		setting := "set connector.start to earliest"
+		if !p.MustExist {
+			setting = "remove the sections flink and positions from the file, " + setting
+		}
 		r.Outcome = proof.PartitionUnprovable
 		r.Reason = "the target has no unaltered copies of the first " + english.Count(whole.omitted, "source offset") + ", which is right only if the copy began later. " +
-			"If every topic must be copied from its first record, set connector.start to earliest, compare from the start again, repair the gap, and remove that setting"
+			"If every topic must be copied from its first record, " + setting + ", compare from the start again, repair the gap, and remove that setting"
 	case unowed > 0:
 		r.Limits = append(slices.Clip(r.Limits), proof.Limit{Kind: proof.LimitDeletedStart, Count: unowed, Detail: beforeFirstCopy})
 	}
@@ -218,7 +222,7 @@ func (p *pass) provenReport(t *service.Topic, r proof.PartitionReport) proof.Par
 	switch {
 	case uncompared > 0:
 		r.Outcome, r.Reason = proof.PartitionProven, DescribeUncompared(uncompared, t.IsForgotten)
-		limit := proof.Limit{Kind: proof.LimitDeletedStart, Count: uncompared}
+		limit := proof.Limit{Kind: proof.LimitDeletedStart, Count: uncompared, Detail: "because retention removed the originals or the copies"}
 		if t.IsForgotten {
 			limit.Detail = beforeFirstCopy
 		}

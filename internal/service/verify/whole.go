@@ -259,9 +259,13 @@ func (p *pass) reread(ctx context.Context) (searchResults, error) {
 		}
 	}
 	for _, t := range p.topics {
-		if t.Adopted && !p.o.Committed && settled[t.Name] == len(t.Partitions()) {
-			t.Progress.Reread = true
-			t.Progress.Omitted = unowed[t.Name]
+		if !t.Adopted || p.o.Committed || settled[t.Name] != len(t.Partitions()) {
+			continue
+		}
+		t.Progress.Reread = true
+		t.Progress.Omitted = max(t.Progress.Omitted, unowed[t.Name]) // the earlier ones may have expired since
+		if p.Start == service.Earliest {
+			t.Progress.Omitted = 0
 		}
 	}
 	return found, err
