@@ -46,7 +46,7 @@ import (
 //     meaningful part. Its place is after the preceding record and before the record
 //     that skipped it.
 //  4. Unprovable, if retention removed as many offsets from the target at that
-//     place.
+//     place. Equal records can leave the place open; see holeAfter.
 //  5. Missing, unless it arrives later under rule 2 of the first list.
 //
 // A source record is pending while no later record is on the target. It becomes
@@ -311,6 +311,11 @@ func (c *Comparer) classify(t Print) bool {
 
 func (c *Comparer) applyRules(t Print) bool {
 	settled := t.offset < c.settled
+	reach := min(c.src.len(), c.windowEnd())
+	windowIsRead := reach == c.windowEnd() || settled
+	if !windowIsRead && c.mayFollowEqualInHole(t) && int64(reach-c.head) <= c.hole {
+		return false // it may equal a source record that is not read yet
+	}
 	if c.head < c.src.len() {
 		if *c.src.sums.at(c.head) == t.sum {
 			c.flushUnmatched()
@@ -329,8 +334,6 @@ func (c *Comparer) applyRules(t Print) bool {
 		c.fill(id, t.offset, true) // rule 2
 		return true
 	}
-	reach := min(c.src.len(), c.windowEnd())
-	windowIsRead := reach == c.windowEnd() || settled
 	first, known := c.findInWindow(t.sum)
 	explained := t.offset < c.inOrderTo.target && !c.isInHole() // an earlier attempt has shown that it skips nothing
 	if known && first < c.head && !explained && c.maySkip() && c.checksRun(first) {
@@ -385,7 +388,7 @@ func (c *Comparer) matchHead(t Print) {
 	c.setState(c.head, pending, copied)
 	c.noteFirstCopy(c.head, t)
 	c.uncertain.follow(c.head, t.sum)
-	c.moveHead(c.head + 1)
+	c.moveHead(c.head+1, c.holeAfter(c.head, t))
 }
 
 // repeat is rule 3.
@@ -411,7 +414,7 @@ func (c *Comparer) matchAhead(position int, t Print) {
 	c.noteFirstCopy(position, t)
 	c.uncertain.forget()
 	c.duplicateIsAmbiguous = false
-	c.moveHead(position + 1)
+	c.moveHead(position+1, c.holeAfter(position, t))
 }
 
 // classifyOther classifies a record that equals no source record from C on.
@@ -434,10 +437,29 @@ func (c *Comparer) early(t Print, at int64) {
 	c.examples.add(example(Early, at, t.offset))
 }
 
+// mayFollowEqualInHole reports whether the hole before t may end with the copies of records that equal t. That is
+// settled in another way if the target was cleaned, or if timestamps are not compared.
+func (c *Comparer) mayFollowEqualInHole(t Print) bool {
+	return c.hole > 0 && !c.targetIsCleaned && t.parts.time != untimed
+}
+
+// holeAfter returns what is left of the hole once t is matched with a position. If t may
+// also be the copy of a later, equal record, the hole may have had the records up to that one.
+func (c *Comparer) holeAfter(position int, t Print) int64 {
+	if !c.mayFollowEqualInHole(t) {
+		return 0
+	}
+	n := int(min(c.hole, int64(min(c.src.len(), c.windowEnd())-1-position)))
+	for n > 0 && *c.src.sums.at(position + n) != t.sum {
+		n--
+	}
+	return int64(n)
+}
+
 // moveHead also discards the state of the old head, and records that have left the window.
-func (c *Comparer) moveHead(to int) {
+func (c *Comparer) moveHead(to int, hole int64) {
 	c.head = to
-	c.hole = 0
+	c.hole = hole
 	c.forgetOthers()
 	c.slide()
 }

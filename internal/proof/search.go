@@ -113,10 +113,8 @@ func (c *Comparer) skipToMatch() {
 // position after them.
 func (c *Comparer) skipWithoutMatch(to int, by Print) {
 	c.skipTo(to, by)
-	rest := c.hole
 	c.uncertain.forget()
-	c.moveHead(to)
-	c.hole = rest
+	c.moveHead(to, c.hole)
 }
 
 // When the target continues with records that are not in the window, a search reads the

@@ -46,6 +46,42 @@ func TestWhatRetentionTookFromTheTargetIsUnprovable(t *testing.T) {
 	}
 }
 
+func TestAHoleMayEndBetweenEqualRecords(t *testing.T) {
+	for _, tt := range []struct {
+		name, source string
+		hole         int64
+		target       string
+		want         counts
+	}{
+		{"next to each other", "ABBC", 2, "BC", counts{Copied: 2, Unprovable: 2}},
+		{"with others between them", "ABCBD", 3, "BD", counts{Copied: 2, Unprovable: 3}},
+		{"in a repeated sequence", "ABABC", 2, "ABC", counts{Copied: 3, Unprovable: 2}},
+		{"at the end", "ABB", 2, "B", counts{Copied: 1, Unprovable: 2}},
+		{"unless it is too short", "ABBC", 1, "BC", counts{Copied: 2, Unprovable: 1, Missing: 1}},
+		{"which explains nothing after the last of them", "ABBCD", 9, "BD", counts{Copied: 2, Unprovable: 2, Missing: 1}},
+		{"or a later loss", "ABBCDE", 9, "BBCE", counts{Copied: 4, Unprovable: 1, Missing: 1}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			sourceFirst := comparerWith()
+			sourceFirst.Hole(tt.hole)
+			feed(sourceFirst, tt.source, "", tt.target)
+
+			targetFirst := comparerWith()
+			targetFirst.Hole(tt.hole)
+			for _, p := range word(tt.target, targetFrom) {
+				targetFirst.Target(p)
+			}
+			feed(targetFirst, tt.source, "", "")
+
+			for _, c := range []*Comparer{sourceFirst, targetFirst} {
+				if d := cmp.Diff(tt.want, short(c.Result().Counts)); d != "" {
+					t.Errorf("(-want +got):\n%s", d)
+				}
+			}
+		})
+	}
+}
+
 func TestReachedCountsWhatRetentionTookAndWhatIsAltered(t *testing.T) {
 	for _, tt := range []struct {
 		target string
