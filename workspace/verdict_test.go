@@ -239,6 +239,28 @@ func TestWatch_LeadsToTheRepairOfTheFirstRecordsAfterAllStateIsLost(t *testing.T
 	s.wantRepairFrom(first)
 }
 
+func TestWatch_KeepsCountingTheFirstRecordsThatExpireBeforeTheirRepair(t *testing.T) {
+	s := newIdleClone(t)
+	first := s.damageFirstRecords(5, func(r connecttest.Record) connecttest.Fault { return connecttest.DropRecord{Record: r} })
+	s.adoptAgain()
+	watch := func(want error) {
+		t.Helper()
+		if _, err := s.open().Watch(t.Context(), workspace.WatchOptions{FromStart: true}); !errors.Is(err, want) {
+			t.Fatalf("got %v, want %v", err, want)
+		}
+	}
+	watch(migration.ErrNotProven)
+	s.expire("orders", first+3)
+	s.Edit(s.path, "\nconnector:", "\nconnector:\n  start: earliest")
+	watch(migration.ErrProofFailed)
+	s.wantRepairFrom(first + 3)
+	watch(nil)
+	why := fmt.Sprint(s.expect(migration.StageProven, 0, "").Why)
+	if !strings.Contains(why, "except as noted") || !strings.Contains(why, "3 source offsets were not compared") {
+		t.Errorf("got %q, want the expired records counted", why)
+	}
+}
+
 // damageFirstRecords leaves only new records in partition 0 of the source, and gives the first n copies a fault. It returns the first offset.
 func (s *service) damageFirstRecords(n int64, fault func(connecttest.Record) connecttest.Fault) int64 {
 	s.prove()

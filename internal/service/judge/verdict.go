@@ -238,7 +238,6 @@ func (j *judgement) addVerified() {
 			forgotten = append(forgotten, c.Topic)
 		} else if v.Partial && v.Reread {
 			reread = append(reread, c.Topic)
-			beforeFirstCopy += v.Omitted
 		} else if v.Partial {
 			when := "the adoption"
 			if !v.Since.IsZero() {
@@ -247,6 +246,7 @@ func (j *judgement) addVerified() {
 			since[when] = append(since[when], c.Topic)
 		}
 		foreign += v.Foreign
+		beforeFirstCopy += v.Omitted
 		if v.IsForgotten {
 			beforeFirstCopy += v.Uncompared
 		} else {
@@ -461,7 +461,7 @@ func (j *judgement) judgeInService() {
 
 // leavesRecordsOut reports whether a proof has exceptions, which addVerified has named.
 func (j *judgement) leavesRecordsOut() bool {
-	hasUncompared := slices.ContainsFunc(j.Copies, func(c Copy) bool { return c.Verified.Uncompared > 0 })
+	hasUncompared := slices.ContainsFunc(j.Copies, func(c Copy) bool { return c.Verified.Uncompared+c.Verified.Omitted > 0 })
 	return hasUncompared || j.Record.Lost+j.LostInEndedTopics > 0 || len(j.DeletedTopics)+len(j.PartlyCompared) > 0
 }
 

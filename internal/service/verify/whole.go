@@ -252,7 +252,11 @@ func (p *pass) reread(ctx context.Context) (searchResults, error) {
 	settled, unowed := map[string]int{}, map[string]int64{}
 	for tp, result := range found {
 		t, r := p.byName[tp.Topic], result.PartitionReport
+		owed := t.Partition(tp.Partition).Ledger.Owed()
 		p.noteWhole(ctx, t, r)
+		if p.Start == service.Earliest { // the ledger has taken over the omitted offsets that the source still has
+			t.Progress.Omitted = max(0, t.Progress.Omitted-(owed-t.Partition(tp.Partition).Ledger.Owed()))
+		}
 		if isSettled(r) || IsFault(r) {
 			settled[t.Name]++
 			unowed[t.Name] += result.unowed(t)
@@ -264,9 +268,6 @@ func (p *pass) reread(ctx context.Context) (searchResults, error) {
 		}
 		t.Progress.Reread = true
 		t.Progress.Omitted = max(t.Progress.Omitted, unowed[t.Name]) // the earlier ones may have expired since
-		if p.Start == service.Earliest {
-			t.Progress.Omitted = 0
-		}
 	}
 	return found, err
 }
