@@ -293,6 +293,23 @@ func TestACheckpointOutlastsRetention(t *testing.T) {
 	}
 }
 
+func TestAGapNextToDeletedCopiesMayBeAnyOfThem(t *testing.T) {
+	t.Parallel()
+	source, target := start(t, 1).write(orders(0, 10)), start(t, 1).write(orders(0, 10))
+	o := options(source, target)
+	o.Checkpoint = filepath.Join(t.TempDir(), "progress.json")
+	run(t, o, compare.Proven)
+	source.write(orders(10, 35))
+	target.write(orders(15, 35)).expire(25)
+	r := run(t, o, compare.Failed)
+	if reason := r.Partitions[0].Reason; r.Missing != 5 || !strings.Contains(reason, "as early as source offset 10") {
+		t.Errorf("%d are missing, with the reason %q; want 5, and where the loss may begin", r.Missing, reason)
+	}
+	if n, err := r.WriteMissing(t.Context(), new(bytes.Buffer), o.Source); n != 20 || err != nil {
+		t.Errorf("%d records were exported, with the error %v; want all 20 that may be missing", n, err)
+	}
+}
+
 func TestRecordsThatExpireBetweenRunsAreNotProven(t *testing.T) {
 	t.Parallel()
 	source, target := start(t, 1).write(orders(0, 10)), start(t, 1).write(orders(0, 10))

@@ -36,6 +36,7 @@ type header struct {
 // WriteMissing reads the missing records from the source again, and writes each as a line of
 // JSON with its topic, partition, offset, timestamp, key, value and headers. Bytes are in
 // base64. For [LatestValue], it also writes the latest record of each altered key.
+// If the target has deleted records next to a gap, it writes all that may be the missing ones.
 //
 // It returns the number of records written. That is less than Missing if a partition has more
 // than 65,536 gaps, or if compaction has removed a record since. The report must come from

@@ -185,7 +185,10 @@ func (c Counts) faults() string {
 // take records the engine's result.
 func (p *Partition) take(r proof.PartitionReport) {
 	p.found = r
-	p.missing = r.Missing
+	if p.missing = r.Missing; len(r.Missing) > 0 {
+		p.missing = slices.Concat(r.Missing, r.MayBeMissing)
+		slices.SortFunc(p.missing, func(a, b proof.OffsetRun) int { return cmp.Compare(a.From, b.From) })
+	}
 	p.Counts = countsOf(r.Counts, r.Unread)
 	p.Reason = r.Reason
 	p.Limits = slices.Clone(r.Limits)

@@ -261,6 +261,36 @@ func TestWatch_KeepsCountingTheFirstRecordsThatExpireBeforeTheirRepair(t *testin
 	}
 }
 
+func TestRepair_CopiesAGapAgainWhoseNeighborsTheTargetHasDeleted(t *testing.T) {
+	s := newIdleClone(t)
+	s.prove()
+	first := s.sourceEnd("orders")
+	drop := s.Worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: first}})
+	targetEnd := func() int64 {
+		ends, err := s.admin(s.Target).ListEndOffsets(t.Context(), "orders")
+		s.must(err)
+		return ends["orders"][0].Offset
+	}
+	copied := targetEnd() + 9
+	s.write("orders", 10)
+	harness.Eventually(t, func() error {
+		if end := targetEnd(); end != copied {
+			return fmt.Errorf("the target ends at %d, want %d", end, copied)
+		}
+		return nil
+	})
+	drop.Remove()
+	s.must(s.Target.DeleteRecords("orders", 0, copied))
+	s.write("orders", 5)
+	if _, err := s.open().Watch(t.Context(), workspace.WatchOptions{Within: time.Minute}); !errors.Is(err, migration.ErrProofFailed) {
+		t.Fatalf("got %v, want the fault", err)
+	}
+	s.wantRepairFrom(first)
+	if status := s.expect(migration.StageProven, 0, ""); status.Uncompared != 0 {
+		t.Errorf("got %q, want every record compared", status.Why)
+	}
+}
+
 // damageFirstRecords leaves only new records in partition 0 of the source, and gives the first n copies a fault. It returns the first offset.
 func (s *service) damageFirstRecords(n int64, fault func(connecttest.Record) connecttest.Fault) int64 {
 	s.prove()

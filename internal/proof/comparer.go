@@ -140,6 +140,10 @@ type Comparer struct {
 	waits    offsetmap.NextOffset
 	examples examples
 	missing  []OffsetRun
+	// hidden is the latest run of unprovable records, which ends before the position hiddenTo.
+	hidden       OffsetRun
+	hiddenTo     int
+	mayBeMissing []OffsetRun
 }
 
 // other is a foreign record. An older one may be a duplicate of a record outside the window.

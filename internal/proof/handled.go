@@ -67,6 +67,7 @@ func FindWithoutRecords(parts []PartitionReport, stored map[offsetmap.TopicParti
 		parts[i].Outcome = PartitionWithoutRecords
 		parts[i].Reason = fmt.Sprintf("Connect stores the source offset %d as copied, and the record at %d is not on the target: "+
 			"the offset was moved past it, a transform drops it, errors.tolerance skips it, or the producer writes elsewhere", at, first)
+		parts[i].Reason += earlierLoss(p.MayBeMissing, first)
 	}
 	return found
 }

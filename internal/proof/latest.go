@@ -104,7 +104,7 @@ func (p *partition) discardOrderedResult() {
 	r.Counts = Counts{Source: r.Counts.Copied, Copied: r.Counts.Copied, Repeated: p.latest.repeated}
 	r.Reason, r.Remarks, r.First.Fault = "", "", ""
 	r.Examples = nil
-	r.Missing = nil
+	r.Missing, r.MayBeMissing = nil, nil
 	if p.timestamps == Stamped { // equal records may have been matched in place of removed ones
 		p.mark = nil
 	}

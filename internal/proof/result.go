@@ -135,6 +135,9 @@ func (c *Comparer) finish() {
 	c.markUnprovable(due)
 	if due < c.Required() && !c.targetIsCleaned {
 		c.waits = nextOffset(c.src.offsets.at(due))
+		if due > c.head {
+			c.mayBeMissing = append(c.mayBeMissing, OffsetRun{c.src.offsets.at(c.head), c.src.offsets.at(due)})
+		}
 	}
 }
 
@@ -144,9 +147,21 @@ func (c *Comparer) reportGap(id int32) {
 	case p.state == missing && c.isReported(p.position):
 		c.addExample(Missing, p.position, p.offset, unknownOffset)
 		c.missing = withOffset(c.missing, p.offset)
+		if c.continuesHidden(p.position) {
+			c.mayBeMissing = append(c.mayBeMissing, c.hidden)
+		}
 	case p.state == unprovable:
 		c.addExample(Unprovable, p.position, p.offset, unknownOffset)
+		if !c.continuesHidden(p.position) {
+			c.hidden.From = p.offset
+		}
+		c.hidden.To, c.hiddenTo = p.offset+1, p.position+1
 	}
+}
+
+// continuesHidden reports whether the record at a position directly follows an unprovable one.
+func (c *Comparer) continuesHidden(position int) bool {
+	return c.hiddenTo > 0 && position == c.hiddenTo
 }
 
 // zone separates the records that the target must have from later ones.

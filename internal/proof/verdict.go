@@ -270,6 +270,7 @@ func (p *partition) decide() {
 	if p.report.Counts.Missing > 0 {
 		p.report.Missing = p.cmp.missing
 	}
+	p.report.MayBeMissing = p.cmp.mayBeMissing
 	if p.latest.decides {
 		p.discardOrderedResult()
 	}
@@ -358,17 +359,29 @@ func (p *partition) explainPending(c Counts, moved bool) (note string) {
 	return note
 }
 
-// explainFaults says whether the window may have inflated the counts, and whether a repair may be under way.
+// explainFaults says whether the window may have inflated the counts, whether other
+// records may be the missing ones, and whether a repair may be under way.
 func (p *partition) explainFaults(c Counts) (note string) {
 	if c.Older > 0 {
 		note = fmt.Sprintf("; %s nothing in the comparison window of %s, so the counts may be too high",
 			english.Phrase(c.Older, "target record matches", "target records match"), english.Count(p.cmp.window.before, "record"))
+	}
+	if missing := p.cmp.missing; len(missing) > 0 {
+		note += earlierLoss(p.cmp.mayBeMissing, missing[0].From)
 	}
 	if skip := p.cmp.firstSkip; skip.atTail && skip.target == p.cmp.classifiedTo {
 		note += fmt.Sprintf("; if the copier was rewound, it has reached source offset %d, and the copy will be complete when it has caught up",
 			skip.source)
 	}
 	return note
+}
+
+// earlierLoss returns a remark if a loss may begin before the source offset that is named for it.
+func earlierLoss(mayBeMissing []OffsetRun, named int64) string {
+	if len(mayBeMissing) == 0 || mayBeMissing[0].From >= named {
+		return ""
+	}
+	return fmt.Sprintf("; the target has also deleted records, so the loss may begin as early as source offset %d", mayBeMissing[0].From)
 }
 
 // describeUnprovable counts what could not be compared because a log no longer has it.

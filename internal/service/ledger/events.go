@@ -27,6 +27,8 @@ type Comparison struct {
 	To         int64
 	Missing    []Range
 	Unprovable int64
+	// MayBeMissing has the unprovable records that may be the missing ones instead, in order.
+	MayBeMissing []Range
 	// Early counts the copies of records from before the copy's start.
 	Early int64
 	// Reached is where another comparison can continue. It is nil if there is no such position, or
@@ -38,6 +40,7 @@ type Comparison struct {
 func (l Ledger) Compared(c Comparison) Ledger {
 	l = l.extend(c.Start.Source)
 	l = l.expire(Between(c.Start.Source, c.Expired), c.Lacking)
+	l = l.changeAll(c.MayBeMissing, becomes(Missing))
 	found := Between(max(c.Start.Source, c.Expired), c.To).without(c.Missing)
 	if c.Unprovable == 0 {
 		l = l.changeAll(found, becomes(Matched, Unknown, Uncompared, Doubtful, Missing))

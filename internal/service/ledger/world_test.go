@@ -207,9 +207,12 @@ func (w *world) compare(from Position) Comparison {
 		case !isPassed:
 			c.Reached = &Position{c.To, reached, w.logs().Epochs}
 			return c
-		case readable > from.Target && reached == from.Target:
+		case reached == from.Target && c.Unprovable < readable-from.Target:
 			c.Unprovable++
 		default:
+			if reached == from.Target && c.Missing == nil {
+				c.MayBeMissing = []Range{Between(c.To-c.Unprovable, c.To)}
+			}
 			c.Missing = append(c.Missing, Between(c.To, c.To+1))
 		}
 	}

@@ -162,6 +162,9 @@ func (p *pass) evidenceOf(ctx context.Context, at statetopic.PartitionProgress, 
 	case IsFault(r), isSettled(r) && r.Counts.Unprovable > 0 && targetIsWhole: // only a repair removes a doubt that retention does not explain
 		c.To, c.Missing = p.faultsOf(r, start.Source)
 		c.Unprovable = r.Counts.Unprovable
+		for _, run := range r.MayBeMissing {
+			c.MayBeMissing = append(c.MayBeMissing, ledger.Between(run.From, run.To))
+		}
 	case isSettled(r):
 		c.To, c.Unprovable = atEnd.Source, r.Counts.Unprovable
 		if mark != nil && mark.Unprovable == 0 { // a busy partition is compared beyond the report's end

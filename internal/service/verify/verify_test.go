@@ -89,6 +89,24 @@ func TestRun_KeepsAGapAfterItsRecordsExpire(t *testing.T) {
 	})
 }
 
+func TestRun_BeginsAGapAtTheFirstDeletedCopyThatWasNotVerified(t *testing.T) {
+	for name, later := range map[string]int{"with later records": 5, "at the end": 0} {
+		for _, o := range []Options{{}, {FromStart: true}} {
+			t.Run(fmt.Sprint(name, ", FromStart=", o.FromStart), func(t *testing.T) {
+				inWorld(t, nil, func(w *world) {
+					w.Write(w.Source, 0, 10)
+					w.wantProven(w.run(Options{}), 10)
+					w.WriteWithGaps(20, 10, 11, 12, 13, 14)
+					time.Sleep(time.Minute)
+					w.Must(w.Target.DeleteRecords(orders.Topic, 0, 25))
+					w.Write(w.Source, 0, later)
+					w.wantFault(w.run(o), 10, 5)
+				})
+			})
+		}
+	}
+}
+
 func TestRun_KeepsAnExpiredGapThatBeginsAtItsEnd(t *testing.T) {
 	inWorld(t, nil, func(w *world) {
 		w.Write(w.Source, 0, 10)
