@@ -42,6 +42,7 @@ type partition struct {
 	target      logSide
 	ended       bool // all source records up to End were fed
 	expired     int64
+	holes       int64 // target offsets that were gone before they were read
 	barrier     *barrier
 	stall       stallState
 	rechecks    rechecks
@@ -193,6 +194,7 @@ func (p *partition) noteRemoved(w sideID, from, to int64) {
 	switch {
 	case to <= from:
 	case w == targetSide:
+		p.holes += to - from
 		p.cmp.Hole(to - from)
 		// Without timestamps, only an aligner can tell which records the hole had.
 		if holeIsUnknown := p.timestamps == Stamped && !p.cmp.skippingToMatch(); p.target.compacted || holeIsUnknown {

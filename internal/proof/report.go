@@ -94,6 +94,8 @@ type PartitionReport struct {
 	// SourceExpired is how many offsets from C to the end were gone before they
 	// could be read. They may or may not have held records.
 	SourceExpired int64 `json:"sourceExpired"`
+	// TargetExpired is how many target offsets were gone before this run could read them.
+	TargetExpired int64 `json:"-"`
 	// Compacted says that compaction had removed source records, whose copies count as foreign.
 	Compacted bool `json:"compacted,omitempty"`
 	// Untimed says that timestamps were not compared.

@@ -288,7 +288,7 @@ func (p *partition) reportOf(r Result, moved bool) PartitionReport {
 	}
 	report := PartitionReport{
 		Source: p.Source, Target: p.Target, Next: p.Next, End: p.End, TargetEnd: p.TargetEnd, Start: p.startOfCopy(),
-		SourceRead: nextOffset(p.source.position), TargetRead: nextOffset(p.target.position), SourceExpired: p.expired,
+		SourceRead: nextOffset(p.source.position), TargetRead: nextOffset(p.target.position), SourceExpired: p.expired, TargetExpired: p.holes,
 		Unread: p.unreadOffsets(), Compacted: p.source.compacted && p.cmp.removed > 0,
 		Moved: moved, Lag: r.Lag, Waits: r.Waits, First: r.First, Counts: r.Counts, Examples: r.Examples,
 		Limits: p.limits(), Untimed: p.timestamps == Stamped, Recreated: p.isRecreated(), Divergence: p.divergence,

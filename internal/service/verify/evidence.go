@@ -137,6 +137,8 @@ func (p *pass) describeFault(t *service.Topic, r proof.PartitionReport, c ledger
 	case f.Truncated:
 	case hasOnlyEarlyCopies(r):
 		f.Detail = "the connector has copied " + english.Count(c.Early, "record") + " from before its start, which the old job had copied too"
+	case !IsFault(r) && r.TargetExpired > 0:
+		f.Detail = fmt.Sprintf("the target lacks up to %s, and has deleted only %s", english.Count(r.Counts.Unprovable, "record"), english.Count(r.TargetExpired, "offset"))
 	default:
 		f.Detail = r.Reason
 	}
@@ -152,6 +154,8 @@ func (p *pass) evidenceOf(ctx context.Context, at statetopic.PartitionProgress, 
 	if mark != nil && (mark.HasFaults() || mark.Source <= at.Source) {
 		mark = nil
 	}
+	// Without timestamps, every record that is skipped after a hole is unprovable, however small the hole is.
+	exceedsHole := r.Untimed && r.Counts.Unprovable > r.TargetExpired && r.SourceExpired == 0 && !HasLatestValues(r) && start == at.Ledger.Position()
 	reached, isCutShort := mark, false
 	if endsTogether := isClassified(r) && r.Counts.Later == 0 && (!HasLatestValues(r) || IsFault(r)); endsTogether {
 		reached = &atEnd
@@ -159,7 +163,7 @@ func (p *pass) evidenceOf(ctx context.Context, at statetopic.PartitionProgress, 
 	switch {
 	case hasOnlyEarlyCopies(r), p.o.Strict && r.Outcome == proof.PartitionUnprovable && r.SourceExpired == 0 && targetIsWhole:
 		return c, atEnd
-	case IsFault(r), isSettled(r) && r.Counts.Unprovable > 0 && targetIsWhole: // only a repair removes a doubt that retention does not explain
+	case IsFault(r), isSettled(r) && r.Counts.Unprovable > 0 && (targetIsWhole || exceedsHole): // only a repair removes a doubt that retention does not explain
 		c.To, c.Missing = p.faultsOf(r, start.Source)
 		c.Unprovable = r.Counts.Unprovable
 		for _, run := range r.MayBeMissing {

@@ -107,6 +107,30 @@ func TestRun_BeginsAGapAtTheFirstDeletedCopyThatWasNotVerified(t *testing.T) {
 	}
 }
 
+func TestRun_ExcusesNoMoreRecordsThanATargetWithLogAppendTimeHasDeleted(t *testing.T) {
+	for _, gaps := range [][]int64{nil, {10, 11, 12}, {27}} {
+		for _, o := range []Options{{}, {Round: true}, {FromStart: true}} {
+			t.Run(fmt.Sprint("gaps ", gaps, ", Round=", o.Round, ", FromStart=", o.FromStart), func(t *testing.T) {
+				inWorld(t, map[string]string{"message.timestamp.type": "LogAppendTime"}, func(w *world) {
+					w.Write(w.Source, 0, 10)
+					w.wantProven(w.run(Options{}), 10)
+					w.WriteWithGaps(20, gaps...)
+					time.Sleep(time.Minute)
+					w.Must(w.Target.DeleteRecords(orders.Topic, 0, 20))
+					switch v := w.run(o); {
+					case gaps != nil:
+						if f := w.wantFault(v, 10, 0); !strings.Contains(f.Detail, "has deleted only 10 offsets") {
+							w.T.Errorf("got %q, want the number of deleted offsets", f.Detail)
+						}
+					case v.Err() != nil || v.Uncompared != 10:
+						w.T.Errorf("got %v and %d uncompared offsets, want a proof that leaves out 10", v.Err(), v.Uncompared)
+					}
+				})
+			})
+		}
+	}
+}
+
 func TestRun_KeepsAnExpiredGapThatBeginsAtItsEnd(t *testing.T) {
 	inWorld(t, nil, func(w *world) {
 		w.Write(w.Source, 0, 10)
