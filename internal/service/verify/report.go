@@ -222,7 +222,7 @@ func (p *pass) provenReport(t *service.Topic, r proof.PartitionReport) proof.Par
 	switch {
 	case uncompared > 0:
 		r.Outcome, r.Reason = proof.PartitionProven, DescribeUncompared(uncompared, t.IsForgotten)
-		limit := proof.Limit{Kind: proof.LimitDeletedStart, Count: uncompared, Detail: "because retention removed the originals or the copies"}
+		limit := proof.Limit{Kind: proof.LimitDeletedStart, Count: uncompared, Detail: "because retention or a purge removed the originals or the copies"}
 		if t.IsForgotten {
 			limit.Detail = beforeFirstCopy
 		}
@@ -244,7 +244,7 @@ func DescribeUncompared(offsets int64, startIsLost bool) string {
 	if startIsLost {
 		return english.Phrase(offsets, "source offset was", "source offsets were") + " not compared, " + beforeFirstCopy
 	}
-	return "retention removed " + english.Phrase(offsets, "offset before it was", "offsets before they were") + " compared"
+	return "retention or a purge removed " + english.Phrase(offsets, "offset before it was", "offsets before they were") + " compared"
 }
 
 // noteComplete notes the end offsets of the complete partitions in their ledgers, and dates the topics that have no others.

@@ -139,7 +139,7 @@ func (l *life) repairAfterUncompared(p partition, n int) {
 }
 
 // uncomparedCount finds the counts of uncompared offsets in a status, which has one for each reason.
-var uncomparedCount = regexp.MustCompile(`retention removed (\d+) offset|(\d+) source offsets? (?:was|were) not compared`)
+var uncomparedCount = regexp.MustCompile(`retention or a purge removed (\d+) offset|(\d+) source offsets? (?:was|were) not compared`)
 
 // wantUncompared holds that both directories count that number of uncompared offsets, and say so.
 func (l *life) wantUncompared(want int64) {

@@ -279,7 +279,7 @@ func TestWatcher_ContinuesAfterRetentionHasOvertakenIt(t *testing.T) {
 			l.must(l.source.DeleteRecords("orders", 0, verified+100))
 			w := l.startWatcher(migration.FollowOptions{Every: every, BytesPerSecond: slowRate})
 			defer w.stop()
-			want := []string{"retention removed 100 offsets", "no copies of 1 offset"}[lost]
+			want := []string{"retention or a purge removed 100 offsets", "no copies of 1 offset"}[lost]
 			if why := fmt.Sprint(w.after(6).Status.Why); !strings.Contains(why, want) || lost == 0 && !strings.Contains(why, "behind the copy") {
 				t.Errorf("got %s, want %q before the comparison has caught up", why, want)
 			}
