@@ -90,7 +90,7 @@ func (f *failback) check(ctx context.Context, known []offsetmap.Finding) error {
 		unusable = expiredSince(f.plan, f.seen)
 	} else {
 		account.ask(ctx)
-		found = append(found, account.findings(ctx)...)
+		found = slices.Concat(found, account.findings(ctx), account.unknownLoss(account.neverCompared(ctx)))
 		var rows []offsetmap.Reverse
 		if rows, unusable = reverseOffsets(f.plan, f.seen, f.waivers); rows != nil {
 			moved = f.checkOffsetsCurrent(ctx, rows)

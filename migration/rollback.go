@@ -293,6 +293,9 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goal
 	}
 	proofs := recorded.Plan(plan.Digest).Proofs
 	out.Unproven, out.ProofFailure, out.Unverified = account.unproven(proofs), account.failure(ctx), account.doubt(rows)
+	if why := account.neverCompared(ctx); why != "" {
+		m.log.WarnContext(ctx, "it is not known whether records before the rollback offsets are lost", "connector", m.connector, "detail", why)
+	}
 	for _, row := range rows {
 		if end, _ := proofs.ProvenEnd(row.TopicPartition, row.TopicID); out.Unverified != "" && row.Added && row.Copied > end {
 			out.Uncompared = append(out.Uncompared, row.TopicPartition)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
@@ -186,6 +187,51 @@ func (a *accountant) unproven(recorded history.Proofs) []offsetmap.TopicPartitio
 	}
 	slices.SortFunc(all, offsetmap.TopicPartition.Compare)
 	return slices.Compact(all)
+}
+
+// neverCompared names the records before the rollback offsets that no comparison can cover any more, or returns "".
+func (a *accountant) neverCompared(ctx context.Context) string {
+	partitions := a.Uncompared
+	if !a.isOfPlan() {
+		partitions = slices.Concat(partitions, history.Unproven(a.m.readJournal(ctx).Plan(a.plan.Digest).Proofs.Unprovable))
+	}
+	if len(partitions) == 0 {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, stateTimeout)
+	defer cancel()
+	s, err := a.judge.Read(ctx) // it only adds the count
+	var counted, others, reasons []string
+	var offsets int64
+	for _, tp := range partitions {
+		var n int64
+		if err == nil {
+			n = s.Topic(tp.Topic, s.Effective()).Uncompared(tp.Partition)
+		}
+		if n == 0 {
+			others = append(others, tp.String())
+		} else if !slices.Contains(counted, tp.String()) {
+			counted = append(counted, tp.String())
+			offsets += n
+		}
+	}
+	if len(counted) > 0 {
+		reasons = append(reasons, english.Phrase(offsets, "offset was", "offsets were")+" never compared, in "+english.Few(counted))
+	}
+	if len(others) > 0 {
+		reasons = append(reasons, "records expired before they were compared or repaired, in "+english.Few(others))
+	}
+	return strings.Join(reasons, "; ")
+}
+
+// unknownLoss returns the warning for a result of neverCompared. It does not block, because no step would bring those records back.
+func (a *accountant) unknownLoss(why string) []offsetmap.Finding {
+	if why == "" {
+		return nil
+	}
+	f := blocking(checkid.RollbackUnverified, a.m.connector, "it is not known whether records before the rollback offsets are lost, because %s", why)
+	f.Severity = offsetmap.Warn
+	return []offsetmap.Finding{f}
 }
 
 // doubt returns why the loss at the rollback offsets is unknown, or "".

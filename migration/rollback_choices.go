@@ -115,13 +115,14 @@ func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 	defer done()
 	account.ask(ctx)
 	rows, findings := reverseOffsets(plan, seen, nil)
-	out.Findings = collect.NonNil(slices.Concat(findings, account.findings(ctx), account.leftBehind()))
+	neverCompared := account.neverCompared(ctx)
+	out.Findings = collect.NonNil(slices.Concat(findings, account.findings(ctx), account.unknownLoss(neverCompared), account.leftBehind()))
 	out.Repairable = account.isRepairable(ctx) && !slices.ContainsFunc(findings, isLostForGood)
 	slices.SortStableFunc(out.Findings, offsetmap.Finding.Compare)
 	if rows == nil { // the counts help to decide whether to waive the findings
 		rows, _ = reverseOffsets(plan, seen, waiversOf(findings))
 	}
-	out.Unverified = account.doubt(rows)
+	out.Unverified = cmp.Or(account.doubt(rows), neverCompared)
 	if rows != nil {
 		tail := account.delivered(rows)
 		if c.IsIdle() {

@@ -61,6 +61,10 @@ func (r *statusReading) addRollbackVerdict(s *Status) {
 		return
 	}
 	s.setCopying(now)
+	isConfirmed := now.Copying == judge.Flink && now.Record.Phase == statetopic.Returned
+	if isConfirmed && s.Stage == StageHandedBack && now.Record.Origin == r.plan.Digest { // the journal alone cannot say that the job runs
+		s.Why[0] = now.Why[0]
+	}
 	awaitsJob := now.Copying == judge.Nothing && len(s.Next.Command) == 0
 	canCancel := now.CancelsRollback() && r.m.hasStateTopic()
 	if awaitsJob || canCancel {

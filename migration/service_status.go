@@ -82,20 +82,14 @@ func (m *Migration) statusOf(now *judge.Status, plan *offsetmap.Plan) *Status {
 	if !now.Managed {
 		return s
 	}
-	s.Lost = now.Record.Lost + now.LostInEndedTopics
 	if s.Stage == StageEnded {
 		return s
 	}
 	s.NeedsRestart = now.Problems.Has(judge.TaskFailed, judge.RecordRefused, judge.NoTasks)
 	s.Unverified = now.Unverified
-	s.PartlyCompared = collect.SortedUnique(slices.Concat(now.DeletedTopics, now.PartlyCompared))
 	s.Topics = map[string]string{}
 	for _, c := range now.Copies {
 		s.Topics[c.Topic] = c.Target
-		s.Uncompared += c.Verified.Uncompared
-		if since := c.Verified.Since; c.Verified.Partial && since.After(s.ProvenSince) {
-			s.ProvenSince = since.UTC().Truncate(time.Microsecond)
-		}
 	}
 	if now.Lag != nil {
 		s.LagSeconds = new(now.Lag.Seconds())
@@ -127,10 +121,25 @@ func (s *Status) setTasks(status connectrest.Status) {
 	}
 }
 
+// setExceptions sets what the last comparison does not cover.
+func (s *Status) setExceptions(now *judge.Status) {
+	s.Lost = now.Record.Lost + now.LostInEndedTopics
+	s.PartlyCompared = collect.SortedUnique(slices.Concat(now.DeletedTopics, now.PartlyCompared))
+	for _, c := range now.Copies {
+		s.Uncompared += c.Verified.Uncompared
+		if since := c.Verified.Since; c.Verified.Partial && since.After(s.ProvenSince) {
+			s.ProvenSince = since.UTC().Truncate(time.Microsecond)
+		}
+	}
+}
+
 // setCopying sets what copies the records, and the last comparison.
 func (s *Status) setCopying(now *judge.Status) {
 	s.Copying = string(now.Copying)
 	s.LastProof, s.LastProofAt = now.LastProof, now.LastProofAt.UTC().Truncate(time.Microsecond)
+	if now.Managed || now.LastProof != "" {
+		s.setExceptions(now)
+	}
 	switch {
 	case now.Copying != judge.Nothing:
 		s.NotCopyingSince = nil

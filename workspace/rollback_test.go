@@ -23,6 +23,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
+	"github.com/flinkmm2/flinkmm2/internal/text/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -200,4 +201,36 @@ func TestRollbackChoices_NamesAddedTopicsAndNoRepairOfRemovedOnes(t *testing.T) 
 	options.Form = journal.FormOldSavepoint
 	_, err = s.open().Rollback(t.Context(), options)
 	s.must(err)
+}
+
+func TestRollback_NamesTheOffsetsThatWereNeverCompared(t *testing.T) {
+	t.Parallel()
+	s := newService(t, settest.Start(t, fastFlush()), "orders")
+	s.Idle("orders")
+	s.prove()
+	s.write("orders", 7)
+	s.awaitTargetEnd(s.sourceEnd("orders"))
+	s.must(s.Target.DeleteRecords("orders", 0, -1))
+	s.write("orders", 1)
+	s.prove()
+	const want = "7 offsets were never compared, in orders-0"
+
+	choices, err := s.open().RollbackChoices(t.Context())
+	s.must(err)
+	wantText(t, choices.Unverified, want)
+	wantText(t, fmt.Sprint(choices.Findings), want)
+	back, err := s.open().Rollback(t.Context(), workspace.RollbackOptions{})
+	s.must(err)
+	wantText(t, fmt.Sprint(back.RolledBack.Unproven), "orders-0")
+	back, err = s.open().Rollback(t.Context(), rollbackTo(filepath.Join(t.TempDir(), "new")))
+	s.must(err)
+	wantText(t, fmt.Sprint(back.Savepoint.Findings), want)
+
+	s.must(s.flink.Restore(t.Context(), back.Savepoint.Location))
+	for range 2 { // with and without the journal
+		status := s.expect(migration.StageHandedBack, 0, "")
+		wantText(t, tables.LastProof(status), "proven", "(never compared: 7 offsets)")
+		wantText(t, fmt.Sprint(status.Why), "[the topics were returned to Flink", "7 offsets before they were compared")
+		s.loseState()
+	}
 }

@@ -73,10 +73,25 @@ func readOutOfService(ctx context.Context, s *service.Snapshot, f *Facts) (err e
 			f.Copies = append(f.Copies, Copy{Topic: t.Name, Target: t.Target, Verified: verified(s, t, nil)})
 		}
 	}
+	if s.Record.Origin != "" {
+		keepEnded(s, f)
+	}
 	if f.Copier != Nothing {
 		return nil
 	}
 	return readUnlistedJob(ctx, s, f, collect.Without(topics, func(t *service.Topic) bool { return t.LeftBehind || t.Removed || t.Ends == nil }))
+}
+
+// keepEnded keeps what the last proof does not cover in the deleted and removed topics. A gap there is no longer a problem that a step could fix.
+func keepEnded(s *service.Snapshot, f *Facts) {
+	var ended Facts
+	judgeEnded(s, &ended, s.Topics(s.Effective()))
+	f.LostInEndedTopics = ended.LostInEndedTopics
+	f.DeletedTopics = ended.DeletedTopics
+	f.PartlyCompared = ended.PartlyCompared
+	if len(ended.Found) > 0 {
+		f.Doubt = ended.Found[0].Detail
+	}
 }
 
 // readUnlistedJob looks for the old job's records, because the job may run on another cluster, or under another name.

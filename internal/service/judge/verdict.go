@@ -514,8 +514,13 @@ func (v *Verdict) CancelsRollback() bool { return slices.Contains(v.Next.Command
 func (j *judgement) judgeOutOfService() {
 	const cancel = "update --dry-run --cancel-rollback"
 	since, state := offsetmap.At(j.Record.ChangedAt), j.Connector.Connector.State
+	var uncompared int64
 	for _, c := range j.Copies {
 		j.Why = append(j.Why, c.Verified.Faults...)
+		uncompared += c.Verified.Uncompared
+	}
+	if uncompared > 0 {
+		j.say("%s", verify.DescribeUncompared(uncompared, false))
 	}
 	j.Why = append(j.Why, j.Notes...)
 	switch phase := j.Record.Phase; {
