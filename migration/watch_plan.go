@@ -29,8 +29,8 @@ func (w *watcher) prove(ctx context.Context) (*Proof, error) {
 		return nil, err
 	}
 	isComparedOnce := w.m.service.Unverified && !w.owesProof(ctx)
-	c := w.connectorOfPlan(ctx)
-	v, err := w.compareStrictly(ctx, c)
+	c, record := w.connectorOfPlan(ctx)
+	v, err := w.compareStrictly(ctx, c, record)
 	if err != nil {
 		return nil, err
 	}
@@ -112,19 +112,19 @@ func (w *watcher) checkProvable(ctx context.Context) error {
 	return nil
 }
 
-// connectorOfPlan returns the judge if its state is that of the plan's copy. Otherwise, for example after another
+// connectorOfPlan returns the judge and its record if that is about the plan's copy. Otherwise, for example after another
 // cutover, it returns a connector that knows only the journal, and keeps its progress in memory.
-func (w *watcher) connectorOfPlan(ctx context.Context) *service.Connector {
+func (w *watcher) connectorOfPlan(ctx context.Context) (*service.Connector, statetopic.Record) {
 	reader := *w.judge
 	reader.NeedsNoWorkers = true
 	if r, _ := reader.ReadRecord(ctx); continuesPlan(r, w.plan) { // a proof must work without the state
-		return w.judge
+		return w.judge, r
 	}
 	alone := *w.judge
 	alone.Store, alone.Files = nil, &w.memory
 	alone.Cutover = w.m.startedCutover(w.plan, w.past)
 	alone.Cutover.Phase, alone.Cutover.Proofs.Marks = statetopic.Rollback, w.judge.Cutover.Proofs.Marks
-	return &alone
+	return &alone, alone.Cutover.Record
 }
 
 // continuesPlan reports whether a record has the copies that a plan has started. The record of a later wave has them too.
@@ -134,13 +134,13 @@ func continuesPlan(r statetopic.Record, plan *offsetmap.Plan) bool {
 }
 
 // compareStrictly compares nothing if the plan is abandoned.
-func (w *watcher) compareStrictly(ctx context.Context, c *service.Connector) (*verify.Result, error) {
+func (w *watcher) compareStrictly(ctx context.Context, c *service.Connector, r statetopic.Record) (*verify.Result, error) {
 	if w.isAbandoned(ctx) {
 		return w.unjudged(), nil
 	}
 	c.Cutover.Proofs.ProvenAt = time.Time{} // an earlier proof is no part of this one
 	o := w.options(ctx)
-	o.Strict, o.FromStart, o.Only, o.Ends = true, false, w.selection(), w.rollbackOffsets(ctx)
+	o.Strict, o.FromStart, o.Only, o.Ends = true, false, w.selection(r), w.rollbackOffsets(ctx)
 	o.Until, o.Window = proof.Until{Kind: w.o.Until.name, Records: w.o.Until.records}, w.o.Window
 	o.Progress = func(p proof.Progress) {
 		if now := w.m.now().UTC().Truncate(time.Millisecond); p.Measured {
@@ -155,7 +155,8 @@ func (w *watcher) compareStrictly(ctx context.Context, c *service.Connector) (*v
 }
 
 // selection tells which partitions belong to the proof. The topics of other waves have their own.
-func (w *watcher) selection() func(offsetmap.TopicPartition) bool {
+// The record also keeps the topics that an earlier rollback has left behind, which this plan has never copied.
+func (w *watcher) selection(r statetopic.Record) func(offsetmap.TopicPartition) bool {
 	planned, inShard := cutoverOffsets(w.plan), map[offsetmap.TopicPartition]bool{}
 	for _, row := range w.o.Shard.rows(w.plan) {
 		inShard[row.TopicPartition] = true
@@ -163,7 +164,10 @@ func (w *watcher) selection() func(offsetmap.TopicPartition) bool {
 	isOwn := ownsTopic(w.plan, w.past.Plan(w.plan.Digest))
 	return func(tp offsetmap.TopicPartition) bool {
 		_, isPlanned := planned[tp]
-		return inShard[tp] || !isPlanned && isOwn(tp.Topic) && w.o.Shard.hasAdded(tp)
+		t := r.Topics[tp.Topic]
+		isOfEarlierPlan := t.LeftBehind && t.Removed
+		isAdded := !isPlanned && !isOfEarlierPlan && isOwn(tp.Topic)
+		return inShard[tp] || isAdded && w.o.Shard.hasAdded(tp)
 	}
 }
 

@@ -117,3 +117,29 @@ func TestCutover_NeedsAnotherConnectorIfItsLeftoversCannotBeCleared(t *testing.T
 	f.StopLoad()
 	f.must(f.CheckCopy(t.Context()))
 }
+
+func TestCutover_LeavesOutATopicThatTheLastRollbackLeftBehind(t *testing.T) {
+	t.Parallel()
+	s := newService(t, settest.Start(t, fastFlush()), "orders")
+	s.AddTopic("payments")
+	undo := s.edit("topics", "orders,payments")
+	s.apply()
+	s.Idle("payments")
+	s.prove()
+	back, err := s.open().Rollback(t.Context(), rollbackTo(filepath.Join(t.TempDir(), "new")))
+	s.must(err)
+	s.must(s.flink.Restore(t.Context(), back.Savepoint.Location))
+	undo()
+	s.must(s.open().Waive(offsetmap.Acceptance{Check: "connector/topic-removed", Scope: "payments", By: "li", Reason: "it is retired"}))
+	s.cutOver()
+
+	p, err := s.open().Watch(t.Context(), workspace.WatchOptions{Until: migration.UntilCaughtUp()})
+	s.must(err)
+	if len(p.Partitions) != settest.Partitions {
+		t.Errorf("the proof has %d partitions, want only those of orders", len(p.Partitions))
+	}
+	choices, err := s.open().RollbackChoices(t.Context())
+	if err != nil || len(choices.Findings) > 0 {
+		t.Errorf("the choices are %+v and %v, want no finding", choices, err)
+	}
+}
