@@ -177,7 +177,7 @@ func (a *app) rollbackTable(w io.Writer, s *session.Session, plan *offsetmap.Pla
 	}
 	fmt.Fprintf(w, "connector %s is STOPPED and was not deleted; Flink resumes at the rollback offsets (C')\n\n", plan.Body.Connector.Name)
 	copied, lost := jobRows(w, back)
-	method := func(flag, value string) string { return a.command(new(rollbackFlags).with(flag, value)...) }
+	method := func(flag, value string) string { return a.methodCommand(plan, flag, value) }
 	fmt.Fprintf(w, `
 %s
 in Flink, choose one of four methods:
@@ -185,7 +185,7 @@ in Flink, choose one of four methods:
     running, write that savepoint with:
     %s
   - start the job without a savepoint, at these offsets; print them as Java for a
-    KafkaSource or FlinkKafkaConsumer, or as SQL with one table for each topic:
+    KafkaSource (for a FlinkKafkaConsumer use --form legacy, and for SQL --form sql):
     %s
   - start the job without a savepoint, from its group's offsets; when the job is
     not running, commit them with:
@@ -195,7 +195,7 @@ in Flink, choose one of four methods:
     duplicates the %s copied since C; record this choice with
     --form old-savepoint
 use only one method: restored state overrides starting offsets and group offsets
-`, a.lossText(back, lost), a.rewriteCommand(s, plan), method("--form", strings.Join(forms, "|")),
+`, a.lossText(back, lost), a.rewriteCommand(s, plan), method("--form", string(journal.FormInitializer)),
 		method("--commit-group", cmp.Or(s.Positions.Group, "GROUP")), session.PlannedSavepoint(plan), english.Count(copied, "offset"))
 	a.haltedText(w, back.Halted, plan)
 	if back.ResumePending {
@@ -256,8 +256,13 @@ func (a *app) rewriteCommand(s *session.Session, plan *offsetmap.Plan) string {
 	if plan.Body.Savepoint != nil {
 		to = cmp.Or(s.ReportedSavepoint(plan), session.PlannedSavepoint(plan)) + "-rollback"
 	}
+	return a.methodCommand(plan, "--rewrite-savepoint", to)
+}
+
+// methodCommand returns the command of a rollback method, with the end of the job that the plan records.
+func (a *app) methodCommand(plan *offsetmap.Plan, flag, value string) string {
 	flags := rollbackFlags{flinkStopped: string(plan.Body.Attestations.FlinkStopped.Value)}
-	return a.command(flags.with("--rewrite-savepoint", to)...)
+	return a.command(flags.with(flag, value)...)
 }
 
 // untouchedText says that nothing was written to the target, and what shows it.
@@ -336,7 +341,7 @@ func (a *app) choices(ctx context.Context, s *session.Session, plan *offsetmap.P
 			fmt.Fprintf(w, "\nthe rollback offsets would skip a gap, so use the old savepoint, or first repair the gap:\n    %s\n", a.command("update", "--dry-run", "--repair"))
 		case hasGap && allows(journal.FormOldSavepoint):
 			fmt.Fprintf(w, "\nthe rollback offsets would skip a gap that no repair covers, so use the old savepoint:\n    %s\n",
-				a.command(new(rollbackFlags).with("--form", string(journal.FormOldSavepoint))...))
+				a.methodCommand(plan, "--form", string(journal.FormOldSavepoint)))
 		case allows(journal.FormSavepoint):
 			fmt.Fprintf(w, "\nto stop the connector and write a savepoint with the rollback offsets:\n    %s\n", a.rewriteCommand(s, plan))
 			if preflight.Blocked(found.Findings) != nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/steps/history"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -45,6 +46,7 @@ func (s *Session) WithoutPlan(ctx context.Context, err error) error {
 		}
 		return hint.Next(hint.Blocked(err), "{run:status}")
 	}
+	err = restapi.WithText(err, "the state directory "+s.Dir+" has no plan")
 	stop := ", set connector.state to stopped, and update it"
 	if s.Connector.Resource != "" {
 		stop = ", set its state to stopped in " + s.Connector.Resource
