@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/assess"
@@ -14,6 +15,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/checks/sharing"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -35,11 +39,33 @@ func (n *initializer) findUsedTargets(ctx context.Context) {
 	for tp, end := range endsOf(ctx, n.m.TargetCluster, targets).ends {
 		used[tp.Topic] = used[tp.Topic] || service.ValueOf(end) > 0
 	}
-	for _, t := range targets {
-		if used[inMetrics(t.Topic)] {
-			n.found.Blocking = append(n.found.Blocking, sharing.Finding(t.Topic, "the target topic "+t.Topic+" already has records"))
+	resumed := sync.OnceValue(func() []string { return n.resumedTopics(ctx) })
+	for _, t := range n.found.Topics {
+		if used[inMetrics(t.Target)] && !slices.Contains(resumed(), t.Name) {
+			n.found.Blocking = append(n.found.Blocking, sharing.Finding(t.Target, "the target topic "+t.Target+" already has records"))
 		}
 	}
+}
+
+// resumedTopics returns the topics whose earlier copy the update will continue, such as those that a rollback has left.
+// It returns none if the update's dry run cannot tell.
+func (n *initializer) resumedTopics(ctx context.Context) []string {
+	m := *n.m
+	m.State.Topic = statetopic.Default
+	m.ObservationWindow = new(time.Duration)
+	if n.existing == nil {
+		m.Connector.Resource = ""
+		m.Config, _ = preflight.Renamed(n.found.Connector.Config, m.Rename) // Init has already checked the names
+	}
+	o := n.Options
+	o.Logger = nil // the user's own dry run gives the warnings
+	s := session.New(&m, o)
+	defer s.Close()
+	if err := s.DialWithoutState(ctx); err != nil {
+		return nil
+	}
+	u, _ := s.Steps.UpdateWith(ctx, nil, migration.UpdateOptions{}) // a refused update has its difference too
+	return u.Resumed
 }
 
 // isSource reports whether a migration is known to have the setup's source cluster.
