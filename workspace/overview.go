@@ -86,7 +86,8 @@ func (s Set) Report(ctx context.Context) ([]Result[*report.Document], error) {
 }
 
 var indexTemplate = sync.OnceValue(func() *template.Template {
-	return template.Must(template.New("index").Funcs(template.FuncMap{"cells": tables.Overview, "line": escape.Line}).Parse(indexText))
+	cells := func(name string, s *migration.Status) []any { return tables.Overview(tables.Wide{}, name, s) }
+	return template.Must(template.New("index").Funcs(template.FuncMap{"cells": cells, "line": escape.Line}).Parse(indexText))
 })
 
 // linkTo returns the address of a file for a page in a directory.

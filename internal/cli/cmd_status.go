@@ -87,7 +87,7 @@ func (a *app) statusOfSet(ctx context.Context) error {
 	err := a.printValue(documentsOf(a, results), func(w io.Writer) {
 		tables.Line(w, "NAME", "TOPICS", "STAGE", "COPYING", "LAG", "LAST PROOF", "NEXT")
 		for _, r := range results {
-			tables.Line(w, tables.Overview(r.Name, r.Value)...)
+			tables.Line(w, tables.Overview(w, r.Name, r.Value)...)
 			if r.Value != nil {
 				copiedBy[r.Value.Copying] = true
 				if next := r.Value.Next.Command; slices.Contains(next, "cutover") && slices.Contains(next, "--by") {

@@ -3,6 +3,7 @@ package tables
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
@@ -20,12 +21,25 @@ func PlainStage(s migration.Stage) migration.Stage { return cmp.Or(plainStages[s
 
 // Overview returns the cells of a migration in the overview of a directory: the name, the topics, the stage, what
 // is copying, the lag, the last proof and the next step. The status is nil if the migration cannot be read.
-func Overview(name string, s *migration.Status) []any {
+func Overview(w io.Writer, name string, s *migration.Status) []any {
 	if s == nil {
 		return []any{name, "-", "unreadable", "unknown", "-", "-", "-"}
 	}
-	topics := mm2config.Readable(s.Selects)
-	return []any{name, fmt.Sprintf("%.40s", topics), PlainStage(s.Stage), s.Copying, Lag(s), Dash(LastProof(s)), Dash(strings.Join(s.Next.Command, " "))}
+	topics := cutList(mm2config.Readable(s.Selects), Limit(w, 40))
+	return []any{name, topics, PlainStage(s.Stage), s.Copying, Lag(s), Dash(LastProof(s)), Dash(strings.Join(s.Next.Command, " "))}
+}
+
+// cutList cuts a comma-separated list that is wider than width, if possible after a whole entry, and marks the cut.
+func cutList(list string, width int) string {
+	runes := []rune(list)
+	if len(runes) <= width {
+		return list
+	}
+	shown := string(runes[:width])
+	if comma := strings.LastIndex(shown, ","); comma >= 0 {
+		shown = shown[:comma+1]
+	}
+	return shown + "... (-o wide)"
 }
 
 // Lag returns the lag of a status. It is a dash if the connector should not be copying.
