@@ -391,14 +391,16 @@ func (j *judge) nextWithoutConnector() Step {
 		return step("create", "to create the connector in the STOPPED state")
 	case files.InSet && files.FromSavepoint:
 		return step("cutover --dry-run", "to draft the cutover of every job that still runs")
+	case j.Live.JobRuns && files.FromSavepoint:
+		return step("cutover --dry-run", "to check and draft the cutover while the job runs")
 	case files.Strimzi:
 		return step("preflight", "the checks can run while the old job runs")
 	case !files.Rehearsed:
 		return step("rehearse", "a rehearsal tries the migration while the old job runs")
 	case files.FromSavepoint:
-		return step("cutover --dry-run", "the rehearsal has passed; fill in the attest section first")
+		return step("cutover --dry-run", "the rehearsal has passed")
 	default:
-		return step("run", "the rehearsal has passed; fill in the attest section first")
+		return step("run", "the rehearsal has passed")
 	}
 }
 
