@@ -103,7 +103,11 @@ func (a *app) update(ctx context.Context, o migration.UpdateOptions) (err error)
 		for _, r := range results {
 			printUpdate(w, r, isDryRun)
 		}
-		if digest != "" {
+		switch {
+		case digest == "":
+		case isDryRun && !isOffered: // the digest is that of earlier updates
+			fmt.Fprintln(w, "digest none")
+		default:
 			fmt.Fprintf(w, "digest %s\n", digest)
 		}
 	})

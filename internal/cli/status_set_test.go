@@ -25,6 +25,10 @@ func TestStatus_OfADirectory(t *testing.T) {
 		t.Errorf("status %d, want 0, only the table, and the directory's next command:\n%s%s", status, out, errs)
 	}
 
+	if out, errs, _ = typeIn(t, "-f "+e.Set.Dir+" update --dry-run"); !strings.HasSuffix(out, "digest none\n") {
+		t.Errorf("want no digest without a difference:\n%s%s", out, errs)
+	}
+
 	_, _, _ = typeIn(t, "-f "+e.Set.Dir+" cutover --dry-run")
 	if out, errs, _ = typeIn(t, "-f "+e.Set.Dir+" status"); !strings.Contains(errs, "cutover --approve DIGEST") {
 		t.Errorf("want the approval as the next step after a draft:\n%s%s", out, errs)
