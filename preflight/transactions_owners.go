@@ -155,6 +155,8 @@ func describeOwner(o OpenTransaction, owners offsetmap.Fact[TransactionOwners], 
 		return fmt.Sprintf("; its owner is unknown: %v", owners.Err())
 	case !listed:
 		return "; no coordinator lists a transactional id for that producer"
+	case owner.State == transactionCommitted, owner.State == transactionAborted: // the coordinator was asked after the partition's leader
+		return "; " + owner.describe(now) + ", so the transaction has just ended or is hanging"
 	default:
 		return "; " + owner.describe(now)
 	}

@@ -396,6 +396,15 @@ func TestWhatCoordinatorsSayOfAnOpenTransaction(t *testing.T) {
 	}
 }
 
+func TestDescribeOwner_ExplainsATransactionThatEndedBetweenTwoRequests(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, setup{})
+	l.open("orders", 0, 2)
+	producer := l.openNow(l.probe.Source, "orders", 0)[0].ProducerID
+	defer described(l.source, producer, func(s *kmsg.DescribeTransactionsResponseTransactionState) { s.State = "CompleteCommit" })()
+	l.wantDetail(found(l.judge(), "source/open-transaction")[0], "CompleteCommit", "so the transaction has just ended or is hanging")
+}
+
 // interleavingAdmin is an admin client for a cluster that changes, or fails, while transactions are
 // being read.
 type interleavingAdmin struct {

@@ -247,6 +247,7 @@ func (a *app) watchSet(ctx context.Context, o workspace.WatchOptions, f watchFla
 	}
 	defer explainEach(a, a.errs, results)
 	return errors.Join(err, a.printValue(documentsOf(a, results), func(w io.Writer) {
+		skipped := a.whySkipped(ctx, results)
 		for _, r := range results {
 			var text string
 			var limits []string
@@ -256,12 +257,44 @@ func (a *app) watchSet(ctx context.Context, o workspace.WatchOptions, f watchFla
 			case r.Err != nil:
 				text = "not compared"
 			default:
-				text = "skipped: not started, rolled back, stopped on purpose, or connector.verify is false"
+				text = "skipped: " + cmp.Or(skipped[r.Name], "see its status")
 			}
 			fmt.Fprintf(w, "%s\t%s\n", escape.Name(r.Name), text)
 			tables.Lines(w, "\tlimit: ", limits)
 		}
 	}))
+}
+
+// whySkipped returns, by name, why migrations have neither a proof nor an error. It leaves out those whose status does not say.
+func (a *app) whySkipped(ctx context.Context, results []workspace.Result[*migration.Proof]) map[string]string {
+	set := a.set()
+	set.Only = nil
+	for _, r := range results {
+		if r.Value == nil && r.Err == nil {
+			set.Only = append(set.Only, r.Name)
+		}
+	}
+	if set.Only == nil {
+		return nil
+	}
+	reasons := map[string]string{}
+	statuses, _ := set.Status(ctx) // the watch has reported the problems
+	for _, r := range statuses {
+		switch s := r.Value; {
+		case s == nil:
+		case s.Stage == migration.StageSuspended:
+			reasons[r.Name] = "connector.state is stopped"
+		case s.Stage == migration.StageEnded:
+			reasons[r.Name] = "connector.state is absent"
+		case s.Stage == migration.StageRolledBack, s.Stage == migration.StageHandedBack:
+			reasons[r.Name] = "it is rolled back"
+		case s.InService && s.Unverified:
+			reasons[r.Name] = "connector.verify is false"
+		default:
+			reasons[r.Name] = fmt.Sprint("its stage is ", tables.PlainStage(s.Stage))
+		}
+	}
+	return reasons
 }
 
 // printRound prints the summary of a round of watch --follow.

@@ -32,7 +32,7 @@ func TestWatch_OnADirectory(t *testing.T) {
 		status int
 		want   string
 	}{
-		{"", 2, `broken +not compared\norders +proven: \d+ records.*\nwaiting +skipped: not started, rolled back, stopped on purpose, or connector.verify is false\n(?s:.*)1 migration needs attention: broken`},
+		{"", 2, `broken +not compared\norders +proven: \d+ records.*\nwaiting +skipped: its stage is no-connector\n(?s:.*)1 migration needs attention: broken`},
 		{"--follow --for 1ms", 0, ""},
 		{"--metrics-addr 127.0.0.1:0", 2, "--metrics-addr requires --follow"},
 		{"--follow --shard 0/2", 2, "need -f with one migration"},

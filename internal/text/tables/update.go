@@ -48,17 +48,29 @@ func UpdateLines(u *migration.Update) (lines []string) {
 		line("topic %s is removed", topic)
 	}
 	for _, r := range u.Rewinds {
-		lost := ""
-		if r.Lost > 0 {
-			lost = ", and up to " + english.Phrase(r.Lost, "earlier offset is", "earlier offsets are") + " lost"
-		}
-		if duplicates := english.Count(r.Duplicates, "duplicate"); r.Skipped > 0 {
-			line("%s-%d continues at offset %s, with %s so far%s", r.Topic, r.Partition, r.Next, duplicates, lost)
-		} else {
-			line("%s-%d is copied again from offset %s, with %s so far%s: %s", r.Topic, r.Partition, r.Next, duplicates, lost, escape.Line(r.Reason))
-		}
+		line("%s", rewindLine(r))
 	}
 	return append(lines, u.Notes...)
+}
+
+// rewindLine says what is wrong with a partition, and what the repair does about it.
+func rewindLine(r migration.Rewind) string {
+	text := fmt.Sprintf("%s-%d: ", r.Topic, r.Partition)
+	if r.Skipped == 0 {
+		text += escape.Line(r.Reason) + "; "
+	}
+	if mayCopyNothingAgain := r.Lost > 0 && r.Duplicates == 0; mayCopyNothingAgain || r.Skipped > 0 {
+		text += fmt.Sprintf("the next offset to copy is %s", r.Next)
+	} else {
+		text += fmt.Sprintf("it is copied again from offset %s", r.Next)
+	}
+	if r.Duplicates > 0 {
+		text += ", which duplicates at least " + english.Count(r.Duplicates, "record")
+	}
+	if r.Lost > 0 {
+		text += "; up to " + english.Phrase(r.Lost, "earlier offset is", "earlier offsets are") + " lost"
+	}
+	return text
 }
 
 func quoteSetting(value string) string {
