@@ -32,9 +32,6 @@ type rollbackFlags struct {
 	given                          func(flag string) bool // nil in a value that only builds a command line
 }
 
-// reasonPlaceholder stands for the reason in a printed command.
-const reasonPlaceholder = "TEXT"
-
 func (f *rollbackFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	f.given = flags.Changed
@@ -70,8 +67,6 @@ func (f *rollbackFlags) check() error {
 		return hint.Usagef("--commit-group: %w", migration.CheckGroup(f.Group))
 	case savepoint && strings.TrimSpace(f.NewSavepoint) == "":
 		return hint.Usagef("--rewrite-savepoint: give the directory for the new savepoint")
-	case anyMethod && f.reason == reasonPlaceholder:
-		return hint.Usagef("--reason %s is a placeholder: check that the job is not running, and say how you know, as in --reason 'flink list is empty'", f.reason)
 	}
 	for _, name := range []string{"flink-stopped", "reason", "by"} {
 		if f.given(name) && !anyMethod {
@@ -127,7 +122,7 @@ func (f *rollbackFlags) with(method, value string) []string {
 	if !slices.Contains(ends, end) {
 		end = strings.Join(ends, "|")
 	}
-	args = append(args, "--flink-stopped", end, "--reason", cmp.Or(strings.TrimSpace(f.reason), reasonPlaceholder))
+	args = append(args, "--flink-stopped", end, "--reason", cmp.Or(strings.TrimSpace(f.reason), "TEXT"))
 	if f.given != nil && f.given("by") {
 		args = append(args, "--by", cmp.Or(strings.TrimSpace(f.by), "NAME"))
 	}
