@@ -28,7 +28,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	harness.Setup(12)
+	harness.Setup(24)
 	m.Run()
 }
 

@@ -9,6 +9,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	harness.Setup(14)
+	harness.Setup(24)
 	m.Run()
 }
