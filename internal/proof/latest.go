@@ -251,6 +251,9 @@ func (p *partition) takeLatest(r *PartitionReport, g *groupState) (done bool) {
 	found.Compacted = found.Compacted || r.Compacted
 	found.Moved = found.Moved || r.Moved
 	found.Untimed = s.untimed || r.Untimed
+	if p.From != nil { // the group also counts the offsets that an earlier run has read
+		found.TargetExpired = max(0, found.TargetExpired-(p.From.Target-offsetOf(p.TargetEnd)))
+	}
 	found.Start = r.Start
 	found.Recreated = r.Recreated
 	found.Limits = r.Limits

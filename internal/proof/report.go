@@ -137,7 +137,7 @@ type PartitionReport struct {
 	// Missing lists the offsets of the missing records that this run has read, in order. It has
 	// at most 65,536 runs, and is set only in a final report.
 	Missing []OffsetRun `json:"-"`
-	// MayBeMissing lists the runs of unprovable records that missing ones or Waits directly follow. A hole
+	// MayBeMissing lists the runs of unprovable records that missing ones or Waits closely follow. A hole
 	// shows only how many copies the target has deleted, so any of these may be the records that it never had.
 	MayBeMissing []OffsetRun `json:"-"`
 }

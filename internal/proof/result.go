@@ -149,6 +149,7 @@ func (c *Comparer) reportGap(id int32) {
 		c.missing = withOffset(c.missing, p.offset)
 		if c.continuesHidden(p.position) {
 			c.mayBeMissing = append(c.mayBeMissing, c.hidden)
+			c.hiddenTo = 0
 		}
 	case p.state == unprovable:
 		c.addExample(Unprovable, p.position, p.offset, unknownOffset)
@@ -159,9 +160,10 @@ func (c *Comparer) reportGap(id int32) {
 	}
 }
 
-// continuesHidden reports whether the record at a position directly follows an unprovable one.
+// continuesHidden reports whether the record at a position follows an unprovable one. A few
+// may lie between them, which the target's first records have matched only because they are equal.
 func (c *Comparer) continuesHidden(position int) bool {
-	return c.hiddenTo > 0 && position == c.hiddenTo
+	return c.hiddenTo > 0 && position-c.hiddenTo < maxReach
 }
 
 // zone separates the records that the target must have from later ones.

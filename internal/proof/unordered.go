@@ -453,7 +453,7 @@ func (g *groupState) reports() (parts []PartitionReport) {
 		f := &l.found
 		p := PartitionReport{
 			Source: l.TopicPartition, Target: l.peer.TopicPartition, Next: l.From, End: l.To, TargetEnd: l.peer.From,
-			SourceRead: nextOffset(l.at), TargetRead: nextOffset(l.peer.at), SourceExpired: l.expired, Compacted: l.wasCleaned(),
+			SourceRead: nextOffset(l.at), TargetRead: nextOffset(l.peer.at), SourceExpired: l.expired, TargetExpired: l.peer.expired, Compacted: l.wasCleaned(),
 			Moved: f.arrived > 0, Lag: f.Pending, Unread: l.unread(), Counts: f.Counts, Missing: f.missingRuns(), Waits: f.awaited,
 			TrimmedBelow: f.trimmedBelow,
 		}

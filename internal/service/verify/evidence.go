@@ -71,7 +71,7 @@ func (p *pass) note(ctx context.Context, r proof.PartitionReport, mark *proof.Ma
 		start.Source = max(before.Base.Source, min(start.Source, service.ValueOf(p.source[r.Source].Start)))
 		start.Target = before.Base.Target
 	}
-	c, counted := p.evidenceOf(ctx, before, start, r, mark)
+	c, counted := p.evidenceOf(ctx, before, start, r, mark, p.exceedsHole(t, r))
 	after := p.noteEvidence(t, partition, c)
 	if c.Reached != nil && after.Ledger.Position() == *c.Reached {
 		after.Cursor = p.advance(before.Cursor, c, counted, r)
@@ -96,6 +96,20 @@ func (p *pass) note(ctx context.Context, r proof.PartitionReport, mark *proof.Ma
 	}
 	t.SetPartition(partition, after)
 	p.describeFault(t, r, c)
+}
+
+// exceedsHole reports whether a comparison from the cursor has more unprovable records than the target has deleted offsets. That
+// can happen without timestamps or with the latest values, where a deletion excuses records by their place, and not by their number.
+func (p *pass) exceedsHole(t *service.Topic, r proof.PartitionReport) bool {
+	switch {
+	case r.TargetExpired == 0, r.SourceExpired > 0:
+		return false
+	case HasLatestValues(r):
+		return !p.WaivesWriters(t) && r.Counts.Unprovable > r.TargetExpired
+	default:
+		mayBeFirstCopies := max(0, r.Counts.Repeated-t.Partition(r.Source.Partition).Repeated) // of equal records
+		return r.Untimed && r.Counts.Unprovable > r.TargetExpired+mayBeFirstCopies
+	}
 }
 
 // noteEvidence gives a comparison to a partition's ledger, and returns its progress.
@@ -147,15 +161,13 @@ func (p *pass) describeFault(t *service.Topic, r proof.PartitionReport, c ledger
 
 // evidenceOf returns what a report and its mark, which may be nil, show about the records from a position on.
 // If the comparison has reached another position, the counts are those of the records before it.
-func (p *pass) evidenceOf(ctx context.Context, at statetopic.PartitionProgress, start ledger.Position, r proof.PartitionReport, mark *proof.Mark) (ledger.Comparison, proof.Mark) {
+func (p *pass) evidenceOf(ctx context.Context, at statetopic.PartitionProgress, start ledger.Position, r proof.PartitionReport, mark *proof.Mark, exceedsHole bool) (ledger.Comparison, proof.Mark) {
 	c := ledger.Comparison{Start: start, Early: r.Counts.Early}
 	atEnd := markAtEnd(r, mark)
 	targetIsWhole := service.ValueOf(p.target[r.Target].Start) <= start.Target && !HasLatestValues(r)
 	if mark != nil && (mark.HasFaults() || mark.Source <= at.Source) {
 		mark = nil
 	}
-	// Without timestamps, every record that is skipped after a hole is unprovable, however small the hole is.
-	exceedsHole := r.Untimed && r.Counts.Unprovable > r.TargetExpired && r.SourceExpired == 0 && !HasLatestValues(r) && start == at.Ledger.Position()
 	reached, isCutShort := mark, false
 	if endsTogether := isClassified(r) && r.Counts.Later == 0 && (!HasLatestValues(r) || IsFault(r)); endsTogether {
 		reached = &atEnd
@@ -163,12 +175,10 @@ func (p *pass) evidenceOf(ctx context.Context, at statetopic.PartitionProgress, 
 	switch {
 	case hasOnlyEarlyCopies(r), p.o.Strict && r.Outcome == proof.PartitionUnprovable && r.SourceExpired == 0 && targetIsWhole:
 		return c, atEnd
-	case IsFault(r), isSettled(r) && r.Counts.Unprovable > 0 && (targetIsWhole || exceedsHole): // only a repair removes a doubt that retention does not explain
+	case IsFault(r), exceedsHole, isSettled(r) && r.Counts.Unprovable > 0 && targetIsWhole: // only a repair removes a doubt that retention does not explain
 		c.To, c.Missing = p.faultsOf(r, start.Source)
 		c.Unprovable = r.Counts.Unprovable
-		for _, run := range r.MayBeMissing {
-			c.MayBeMissing = append(c.MayBeMissing, ledger.Between(run.From, run.To))
-		}
+		c.MayBeMissing = mayBeMissing(r, start.Source)
 	case isSettled(r):
 		c.To, c.Unprovable = atEnd.Source, r.Counts.Unprovable
 		if mark != nil && mark.Unprovable == 0 { // a busy partition is compared beyond the report's end
@@ -282,6 +292,17 @@ func (p *pass) faultsOf(r proof.PartitionReport, start int64) (matchedTo int64, 
 	}
 	all.Count = min(all.Count, total)
 	return matchedTo, []ledger.Range{all}
+}
+
+// mayBeMissing returns the ranges of unprovable records that may be the missing ones. The latest values show no place for those.
+func mayBeMissing(r proof.PartitionReport, start int64) (ranges []ledger.Range) {
+	if HasLatestValues(r) && r.TargetExpired > 0 && r.Counts.Unprovable > 0 && len(r.Missing) > 0 {
+		return []ledger.Range{ledger.Between(start, r.Missing[0].From)}
+	}
+	for _, run := range r.MayBeMissing {
+		ranges = append(ranges, ledger.Between(run.From, run.To))
+	}
+	return ranges
 }
 
 // advance moves a cursor to the position that a comparison has reached.

@@ -107,28 +107,75 @@ func TestRun_BeginsAGapAtTheFirstDeletedCopyThatWasNotVerified(t *testing.T) {
 	}
 }
 
-func TestRun_ExcusesNoMoreRecordsThanATargetWithLogAppendTimeHasDeleted(t *testing.T) {
-	for _, gaps := range [][]int64{nil, {10, 11, 12}, {27}} {
-		for _, o := range []Options{{}, {Round: true}, {FromStart: true}} {
-			t.Run(fmt.Sprint("gaps ", gaps, ", Round=", o.Round, ", FromStart=", o.FromStart), func(t *testing.T) {
-				inWorld(t, map[string]string{"message.timestamp.type": "LogAppendTime"}, func(w *world) {
-					w.Write(w.Source, 0, 10)
-					w.wantProven(w.run(Options{}), 10)
-					w.WriteWithGaps(20, gaps...)
-					time.Sleep(time.Minute)
-					w.Must(w.Target.DeleteRecords(orders.Topic, 0, 20))
-					switch v := w.run(o); {
-					case gaps != nil:
-						if f := w.wantFault(v, 10, 0); !strings.Contains(f.Detail, "has deleted only 10 offsets") {
-							w.T.Errorf("got %q, want the number of deleted offsets", f.Detail)
+func TestRun_BeginsAGapBeforeTheEqualRecordsWithWhichTheTargetBegins(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.pause()
+		records := virtual.Numbered("order", 30)
+		records[20] = records[19]
+		w.Produce(w.Source, records, 0)
+		w.Produce(w.Target, slices.Concat(records[:5], records[6:]), 0)
+		w.Must(w.Target.DeleteRecords(orders.Topic, 0, 19))
+		w.wantFault(w.run(Options{}), 0, 1)
+	})
+}
+
+var logAppendTime = map[string]string{"message.timestamp.type": "LogAppendTime"}
+
+func TestRun_ExcusesNoMoreRecordsThanTheTargetHasDeleted(t *testing.T) {
+	for name, settings := range map[string]map[string]string{"LogAppendTime": logAppendTime, "compacted": {"cleanup.policy": "compact,delete"}} {
+		for _, gaps := range [][]int64{nil, {10, 11, 12}, {27}} {
+			for _, o := range []Options{{}, {Round: true}, {FromStart: true}} {
+				t.Run(fmt.Sprint(name, ", gaps ", gaps, ", Round=", o.Round, ", FromStart=", o.FromStart), func(t *testing.T) {
+					inWorld(t, settings, func(w *world) {
+						w.Write(w.Source, 0, 10)
+						w.wantProven(w.run(Options{}), 10)
+						w.WriteWithGaps(20, gaps...)
+						time.Sleep(time.Minute)
+						w.Must(w.Target.DeleteRecords(orders.Topic, 0, 20))
+						v := w.run(o)
+						if gaps == nil {
+							if v.Err() != nil || v.Uncompared != 10 {
+								w.T.Errorf("got %v and %d uncompared offsets, want a proof that leaves out 10", v.Err(), v.Uncompared)
+							}
+							return
 						}
-					case v.Err() != nil || v.Uncompared != 10:
-						w.T.Errorf("got %v and %d uncompared offsets, want a proof that leaves out 10", v.Err(), v.Uncompared)
-					}
+						account, err := KnownAccount(w.T.Context(), w.process())
+						w.Must(err)
+						if f, found := account.Faults[orders]; !errors.Is(v.Err(), outcome.ErrProofFailed) || !found || f.First > gaps[0] {
+							w.T.Errorf("got %v and the fault %+v, want one that includes offset %d", v.Err(), f, gaps[0])
+						}
+					})
 				})
-			})
+			}
 		}
 	}
+}
+
+func TestRun_ExcusesNoMoreRecordsWhileTheConnectorLags(t *testing.T) {
+	inWorld(t, logAppendTime, func(w *world) {
+		w.WriteWithGaps(20, 10, 11, 12)
+		w.Must(w.Target.DeleteRecords(orders.Topic, 0, 1))
+		w.pause()
+		w.Write(w.Source, 0, 1)
+		if f := w.wantFault(w.run(Options{}), 0, 0); f.Detail != "the target lacks up to 4 records, and has deleted only 1 offset" {
+			w.T.Errorf("got %q, want both numbers", f.Detail)
+		}
+	})
+}
+
+func TestRun_DoesNotFailRepeatedValuesThatATargetWithLogAppendTimeHasDeleted(t *testing.T) {
+	inWorld(t, logAppendTime, func(w *world) {
+		var records []kgo.Record
+		for _, value := range strings.Fields("a b c d e b a f g") {
+			records = append(records, kgo.Record{Topic: orders.Topic, Value: []byte(value), Timestamp: time.Now()})
+		}
+		records = slices.Insert(records, 7, records[1])
+		w.Produce(w.Source, records, 0)
+		w.Must(w.Target.DeleteRecords(orders.Topic, 0, 5))
+		if v := w.run(Options{}); v.Err() != nil {
+			w.T.Errorf("got %v, want a proof that leaves out the deleted copies", v.Err())
+		}
+	})
 }
 
 func TestRun_KeepsAnExpiredGapThatBeginsAtItsEnd(t *testing.T) {

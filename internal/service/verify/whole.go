@@ -276,7 +276,7 @@ func (p *pass) reread(ctx context.Context) (searchResults, error) {
 func (p *pass) noteWhole(ctx context.Context, t *service.Topic, r proof.PartitionReport) {
 	at := t.Partition(r.Source.Partition)
 	start := ledger.Position{Source: service.ValueOf(r.Next), Target: service.ValueOf(r.TargetEnd)}
-	c, _ := p.evidenceOf(ctx, statetopic.PartitionProgress{Ledger: at.Ledger}, start, r, nil)
+	c, _ := p.evidenceOf(ctx, statetopic.PartitionProgress{Ledger: at.Ledger}, start, r, nil, false)
 	c.Reached = nil
 	if leavesHole := c.To < at.Ledger.Owed() && len(c.Missing) == 0; leavesHole || r.Outcome == proof.PartitionUnread {
 		return
