@@ -166,7 +166,7 @@ func TestRun_ExcusesNoMoreRecordsWhileTheConnectorLags(t *testing.T) {
 func TestRun_DoesNotFailRepeatedValuesThatATargetWithLogAppendTimeHasDeleted(t *testing.T) {
 	inWorld(t, logAppendTime, func(w *world) {
 		var records []kgo.Record
-		for _, value := range strings.Fields("a b c d e b a f g") {
+		for value := range strings.FieldsSeq("a b c d e b a f g") {
 			records = append(records, kgo.Record{Topic: orders.Topic, Value: []byte(value), Timestamp: time.Now()})
 		}
 		records = slices.Insert(records, 7, records[1])
