@@ -198,7 +198,7 @@ func (c *onceCopy) repairGap() {
 	}}))
 	must(c.T, c.connect.Resume(c.T.Context(), c.name))
 	await(c.T, "a failed proof", func() bool { return c.Run(lab.AnyStatus, "-f", c.file(), "watch").Status == 7 })
-	c.says(c.update(0, "--repair"), fmt.Sprint(later, " duplicates"))
+	c.says(c.update(0, "--repair"), fmt.Sprint("duplicates at least ", later, " records"))
 	c.load.write(partitions, topic)
 	if got := c.count(routesOf(c.job)); got.duplicated != later {
 		c.T.Errorf("the independent count is %+v, want %d duplicates", got, later)
