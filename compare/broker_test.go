@@ -48,7 +48,7 @@ func eachMethod(t *testing.T, test func(t *testing.T, ignore compare.Ignore, sta
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				test(t, tt.ignore, func() *cluster {
-					c := startInBubble(t, 1)
+					c := start(t, 1)
 					check(t, c.broker.DeleteTopic("orders"))
 					check(t, c.broker.CreateTopic("orders", 1, map[string]string{"cleanup.policy": tt.policy}))
 					return c
@@ -88,10 +88,9 @@ func TestABrokerThatRecoversIsReadToTheEnd(t *testing.T) {
 }
 
 func TestWriteMissingFailsAtASilentSource(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		source := startInBubble(t, 1).write(orders(0, 50)).write(orders(50, 100))
-		r := run(t, options(source, startInBubble(t, 1).write(orders(0, 40), orders(60, 100))), compare.Failed)
+	bubble(t, func(t *testing.T) {
+		source := start(t, 1).write(orders(0, 50)).write(orders(50, 100))
+		r := run(t, options(source, start(t, 1).write(orders(0, 40), orders(60, 100))), compare.Failed)
 		source.silentFrom(50, 100, -1)
 		if n, err := r.WriteMissing(t.Context(), io.Discard, source.options); n != 10 || !errors.Is(err, kafkaread.ErrNoBatch) {
 			t.Errorf("%d records were written, with the error %v; want 10 and an error", n, err)
@@ -101,33 +100,34 @@ func TestWriteMissingFailsAtASilentSource(t *testing.T) {
 
 // The producer's next transaction is committed, and the target lacks it.
 func TestATransactionThatIsListedTwiceHidesNoLaterRecords(t *testing.T) {
-	t.Parallel()
-	source, target := start(t, 1).write(orders(0, 10)), start(t, 1).write(orders(0, 10))
-	direct := source.client
-	producer, err := kgo.NewClient(append([]kgo.Opt{kgo.TransactionalID("writer")}, source.options...)...)
-	check(t, err)
-	defer producer.Close()
-	source.client = producer
-	for i, end := range []kgo.TransactionEndTry{kgo.TryAbort, kgo.TryCommit} {
-		check(t, producer.BeginTransaction())
-		source.write(orders(10*i+10, 10*i+20))
-		check(t, producer.EndTransaction(t.Context(), end))
-	}
-	whole := kmsg.NewPtrFetchRequest()
-	topics, err := source.admin.ListTopics(t.Context(), "orders")
-	check(t, err)
-	part := kmsg.NewFetchRequestTopicPartition()
-	whole.IsolationLevel, part.PartitionMaxBytes = 1, 1<<20
-	whole.Topics = []kmsg.FetchRequestTopic{{Topic: "orders", TopicID: topics["orders"].ID, Partitions: []kmsg.FetchRequestTopicPartition{part}}}
-	answer, err := whole.RequestWith(t.Context(), direct.Broker(0))
-	check(t, err)
-	got := &answer.Topics[0].Partitions[0]
-	got.AbortedTransactions = append(got.AbortedTransactions, got.AbortedTransactions[0])
-	source.broker.ControlKey(int16(kmsg.Fetch), func(r kmsg.Request) (kmsg.Response, error, bool) {
-		source.broker.KeepControl()
-		return answer, nil, r.(*kmsg.FetchRequest).Topics[0].Partitions[0].FetchOffset < got.HighWatermark
+	bubble(t, func(t *testing.T) {
+		source, target := start(t, 1).write(orders(0, 10)), start(t, 1).write(orders(0, 10))
+		direct := source.client
+		producer, err := kgo.NewClient(append([]kgo.Opt{kgo.TransactionalID("writer")}, source.options...)...)
+		check(t, err)
+		defer producer.Close()
+		source.client = producer
+		for i, end := range []kgo.TransactionEndTry{kgo.TryAbort, kgo.TryCommit} {
+			check(t, producer.BeginTransaction())
+			source.write(orders(10*i+10, 10*i+20))
+			check(t, producer.EndTransaction(t.Context(), end))
+		}
+		whole := kmsg.NewPtrFetchRequest()
+		topics, err := source.admin.ListTopics(t.Context(), "orders")
+		check(t, err)
+		part := kmsg.NewFetchRequestTopicPartition()
+		whole.IsolationLevel, part.PartitionMaxBytes = 1, 1<<20
+		whole.Topics = []kmsg.FetchRequestTopic{{Topic: "orders", TopicID: topics["orders"].ID, Partitions: []kmsg.FetchRequestTopicPartition{part}}}
+		answer, err := whole.RequestWith(t.Context(), direct.Broker(0))
+		check(t, err)
+		got := &answer.Topics[0].Partitions[0]
+		got.AbortedTransactions = append(got.AbortedTransactions, got.AbortedTransactions[0])
+		source.broker.ControlKey(int16(kmsg.Fetch), func(r kmsg.Request) (kmsg.Response, error, bool) {
+			source.broker.KeepControl()
+			return answer, nil, r.(*kmsg.FetchRequest).Topics[0].Partitions[0].FetchOffset < got.HighWatermark
+		})
+		if r := run(t, options(source, target), compare.NotProven); r.Records != 20 {
+			t.Errorf("%d source records, want 20", r.Records)
+		}
 	})
-	if r := run(t, options(source, target), compare.NotProven); r.Records != 20 {
-		t.Errorf("%d source records, want 20", r.Records)
-	}
 }

@@ -9,7 +9,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -142,8 +141,7 @@ func TestSinceHidesNoFault(t *testing.T) {
 		"a copy that stopped":       {late(lacking(0, 700, 2000)(log)), "", 700},
 		"a copy that never began":   {late(lacking(0, 0, 2000)(log)), "", 0},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		inBubble(t, name, func(t *testing.T) {
 			o := options(start(t, 2).write(log), start(t, 2).write(tt.target))
 			if tt.first != "" {
 				_, o, _ = expectCauses(t, o, tt.first)
@@ -157,19 +155,21 @@ func TestSinceHidesNoFault(t *testing.T) {
 }
 
 func TestALateStartNamesThePartitionThatSetsTheTime(t *testing.T) {
-	t.Parallel()
-	log := spread(orders(0, 200), 2)
-	r, _, _ := expectCauses(t, options(start(t, 2).write(log), start(t, 2).write(lacking(0, 0, 10)(lacking(1, 0, 80)(log)))), "late-start")
-	if c := r.Causes[0]; c.Partition != 1 || c.Offset != 80 || c.LeftOut != 160 {
-		t.Errorf("the cause is %+v, want offset 80 of partition 1, and 160 offsets left out", c)
-	}
+	bubble(t, func(t *testing.T) {
+		log := spread(orders(0, 200), 2)
+		r, _, _ := expectCauses(t, options(start(t, 2).write(log), start(t, 2).write(lacking(0, 0, 10)(lacking(1, 0, 80)(log)))), "late-start")
+		if c := r.Causes[0]; c.Partition != 1 || c.Offset != 80 || c.LeftOut != 160 {
+			t.Errorf("the cause is %+v, want offset 80 of partition 1, and 160 offsets left out", c)
+		}
+	})
 }
 
 func TestARewoundCopierIsNoLateStart(t *testing.T) {
-	t.Parallel()
-	source := start(t, 1).write(orders(0, 300))
-	expectCauses(t, options(source, start(t, 1).write(orders(200, 250), orders(0, 100))), "")
-	expectCauses(t, options(source, start(t, 1).write(orders(200, 250), orders(0, 100), orders(101, 300))), "")
+	bubble(t, func(t *testing.T) {
+		source := start(t, 1).write(orders(0, 300))
+		expectCauses(t, options(source, start(t, 1).write(orders(200, 250), orders(0, 100))), "")
+		expectCauses(t, options(source, start(t, 1).write(orders(200, 250), orders(0, 100), orders(101, 300))), "")
+	})
 }
 
 // sensorLog returns records with few values, five for each second.
@@ -180,38 +180,39 @@ func sensorLog(n int) []kgo.Record {
 }
 
 func TestAForgottenPrefixIsFoundAmongFewValues(t *testing.T) {
-	t.Parallel()
-	target := start(t, 1)
-	target.writeTo("a.orders", sensorLog(50))
-	_, next, _ := expectCauses(t, options(start(t, 1).write(sensorLog(50)), target), "other-topic")
-	run(t, next, compare.Proven)
+	bubble(t, func(t *testing.T) {
+		target := start(t, 1)
+		target.writeTo("a.orders", sensorLog(50))
+		_, next, _ := expectCauses(t, options(start(t, 1).write(sensorLog(50)), target), "other-topic")
+		run(t, next, compare.Proven)
+	})
 }
 
 func TestALateStartAmongFewValuesGetsATime(t *testing.T) {
-	t.Parallel()
-	source := start(t, 1).write(sensorLog(600))
-	source.expire(203)
-	r, next, _ := expectCauses(t, options(source, start(t, 1).write(sensorLog(600)[252:])), "late-start")
-	if next.Since.IsZero() {
-		t.Fatalf("the causes are %+v, want a time", r.Causes)
-	}
-	run(t, next, compare.Proven)
+	bubble(t, func(t *testing.T) {
+		source := start(t, 1).write(sensorLog(600))
+		source.expire(203)
+		r, next, _ := expectCauses(t, options(source, start(t, 1).write(sensorLog(600)[252:])), "late-start")
+		if next.Since.IsZero() {
+			t.Fatalf("the causes are %+v, want a time", r.Causes)
+		}
+		run(t, next, compare.Proven)
+	})
 }
 
 func TestAProvenPartitionHasNoOtherWriterIfThePartitionerDiffers(t *testing.T) {
-	t.Parallel()
-	log := spread(orders(0, 200), 2)
-	r, _, _ := expectCauses(t, options(start(t, 2).write(log), start(t, 2).write(sticky(1)(log))), "other-partitioner")
-	if limits := r.Limits(); len(limits) > 0 {
-		t.Errorf("the limits are %q, want none", limits)
-	}
+	bubble(t, func(t *testing.T) {
+		log := spread(orders(0, 200), 2)
+		r, _, _ := expectCauses(t, options(start(t, 2).write(log), start(t, 2).write(sticky(1)(log))), "other-partitioner")
+		if limits := r.Limits(); len(limits) > 0 {
+			t.Errorf("the limits are %q, want none", limits)
+		}
+	})
 }
 
 func TestCauses(t *testing.T) {
 	t.Parallel()
 	const refused compare.Outcome = ""
-	var cases sync.WaitGroup // they mostly wait, so all of them run at once
-	defer cases.Wait()
 	for _, tt := range []struct {
 		name             string
 		records          int // 120 by default, in three partitions
@@ -270,7 +271,7 @@ func TestCauses(t *testing.T) {
 		{name: "a loss among equal values", source: each(func(_ int, r *kgo.Record) { r.Value = []byte("ping") }), copiers: []copier{without(30, 60)}, then: refused},
 		{name: "lag", copiers: []copier{without(60, 120)}, then: refused},
 	} {
-		test := func(t *testing.T) {
+		inBubble(t, tt.name, func(t *testing.T) {
 			log := spread(asJSON(orders(0, max(tt.records, 120)), `{"secret": %d}`), 3)
 			if tt.source != nil {
 				log = tt.source(log)
@@ -292,26 +293,25 @@ func TestCauses(t *testing.T) {
 			if acceptable {
 				run(t, withSince(t, r, next), tt.then)
 			}
-		}
-		cases.Go(func() { t.Run(tt.name, test) })
+		})
 	}
 }
 
 func TestAnotherPartitionerIsACauseAmongIgnoredTimestamps(t *testing.T) {
-	t.Parallel()
-	log := spread(orders(0, 120), 3)
-	o := options(start(t, 3).write(log), start(t, 3).write(upTo(60, sticky(1))(upTo(60, restamp)(log))))
-	o.Ignore = compare.IgnoreTimestamp
-	_, next, _ := expectCauses(t, o, "other-partitioner")
-	run(t, next, compare.Proven)
+	bubble(t, func(t *testing.T) {
+		log := spread(orders(0, 120), 3)
+		o := options(start(t, 3).write(log), start(t, 3).write(upTo(60, sticky(1))(upTo(60, restamp)(log))))
+		o.Ignore = compare.IgnoreTimestamp
+		_, next, _ := expectCauses(t, o, "other-partitioner")
+		run(t, next, compare.Proven)
+	})
 }
 
 func TestAShorterRetentionIsACause(t *testing.T) {
 	t.Parallel()
 	log := spread(orders(0, 1800), 2)
 	for want, copied := range map[string][]kgo.Record{"shorter-retention": log, "other-partitioner shorter-retention": sticky(2)(log)} {
-		t.Run(want, func(t *testing.T) {
-			t.Parallel()
+		inBubble(t, want, func(t *testing.T) {
 			target := start(t, 2).write(copied)
 			target.expire(500)
 			r, next, _ := expectCauses(t, options(start(t, 2).write(log), target), want)
@@ -324,25 +324,28 @@ func TestAShorterRetentionIsACause(t *testing.T) {
 }
 
 func TestAnotherPartitionerDoesNotHideTheLostStartOfOnePartition(t *testing.T) {
-	t.Parallel()
-	log := spread(orders(0, 3000), 3)
-	copied := byKey(3)(slices.DeleteFunc(slices.Clone(log), func(r kgo.Record) bool { return r.Partition == 0 && r.Timestamp.Before(at(300)) }))
-	_, next, _ := expectCauses(t, options(start(t, 3).write(log), start(t, 3).write(copied)), "other-partitioner")
-	if r := run(t, next, compare.Failed); r.Missing != 100 {
-		t.Errorf("%d records are missing, want 100", r.Missing)
-	}
+	bubble(t, func(t *testing.T) {
+		log := spread(orders(0, 3000), 3)
+		copied := byKey(3)(slices.DeleteFunc(slices.Clone(log), func(r kgo.Record) bool { return r.Partition == 0 && r.Timestamp.Before(at(300)) }))
+		_, next, _ := expectCauses(t, options(start(t, 3).write(log), start(t, 3).write(copied)), "other-partitioner")
+		if r := run(t, next, compare.Failed); r.Missing != 100 {
+			t.Errorf("%d records are missing, want 100", r.Missing)
+		}
+	})
 }
 
 func TestAGapAtSinceIsNoLateStart(t *testing.T) {
-	t.Parallel()
-	o := options(start(t, 1).write(orders(0, 200)), start(t, 1).write(orders(0, 50), orders(150, 200)))
-	o.Since = at(50)
-	expectCauses(t, o, "")
+	bubble(t, func(t *testing.T) {
+		o := options(start(t, 1).write(orders(0, 200)), start(t, 1).write(orders(0, 50), orders(150, 200)))
+		o.Since = at(50)
+		expectCauses(t, o, "")
+	})
 }
 
 func TestRecordsThatOnlyTheTargetHasCompactedAreNoLateStart(t *testing.T) {
-	t.Parallel()
-	expectCauses(t, options(start(t, 1).write(orders(0, 200)), start(t, 1, "cleanup.policy=compact").write(orders(193, 200))), "")
+	bubble(t, func(t *testing.T) {
+		expectCauses(t, options(start(t, 1).write(orders(0, 200)), start(t, 1, "cleanup.policy=compact").write(orders(193, 200))), "")
+	})
 }
 
 // writeTo creates another topic with one partition.
@@ -357,16 +360,17 @@ func (c *cluster) writeTo(topic string, log []kgo.Record) {
 }
 
 func TestAForgottenPrefixIsACause(t *testing.T) {
-	t.Parallel()
-	source, target := start(t, 1).write(orders(0, 20)), start(t, 1).write(orders(-20, 0))
-	target.writeTo("east.orders", orders(100, 110))
-	o := options(source, target)
-	expectCauses(t, o, "")
-	target.writeTo("source.orders", addVia(orders(0, 20)))
-	for _, o.Topics["orders"] = range []string{"orders", "absent"} {
-		_, next, _ := expectCauses(t, o, "other-topic added-header:via")
-		run(t, next, compare.Proven)
-	}
+	bubble(t, func(t *testing.T) {
+		source, target := start(t, 1).write(orders(0, 20)), start(t, 1).write(orders(-20, 0))
+		target.writeTo("east.orders", orders(100, 110))
+		o := options(source, target)
+		expectCauses(t, o, "")
+		target.writeTo("source.orders", addVia(orders(0, 20)))
+		for _, o.Topics["orders"] = range []string{"orders", "absent"} {
+			_, next, _ := expectCauses(t, o, "other-topic added-header:via")
+			run(t, next, compare.Proven)
+		}
+	})
 }
 
 // abort writes records in a transaction that is aborted.
@@ -387,22 +391,19 @@ func TestAbortedRecordsAreACauseOnlyIfTheyMakeTheDifference(t *testing.T) {
 	t.Parallel()
 	const compact = "cleanup.policy=compact"
 	for name, after := range map[string]int{"at the end": 0, "before other keys": 2} {
-		t.Run("copied to a compacted topic "+name, func(t *testing.T) {
-			t.Parallel()
+		inBubble(t, "copied to a compacted topic "+name, func(t *testing.T) {
 			source := start(t, 1, compact).write(orders(0, 20)).abort(orders(20, 23)).write(orders(23, 23+after))
 			_, next, _ := expectCauses(t, options(source, start(t, 1, compact).write(orders(0, 23+after))), "aborted-copied")
 			run(t, next, compare.Proven)
 		})
 	}
-	t.Run("left out", func(t *testing.T) {
-		t.Parallel()
+	inBubble(t, "left out", func(t *testing.T) {
 		o := options(start(t, 1).write(orders(0, 20)).abort(orders(20, 23)).write(orders(23, 30)), start(t, 1).write(orders(0, 20), orders(23, 30)))
 		o.ReadUncommitted = true
 		_, next, _ := expectCauses(t, o, "aborted-skipped")
 		run(t, next, compare.Proven)
 	})
-	t.Run("copied before a loss", func(t *testing.T) {
-		t.Parallel()
+	inBubble(t, "copied before a loss", func(t *testing.T) {
 		source := start(t, 1).write(orders(0, 20)).abort(orders(20, 23)).write(orders(23, 40))
 		expectCauses(t, options(source, start(t, 1).write(orders(0, 30), orders(31, 40))), "")
 	})
@@ -411,8 +412,7 @@ func TestAbortedRecordsAreACauseOnlyIfTheyMakeTheDifference(t *testing.T) {
 func TestACopyThatPlainlyDiffersIsNotAwaited(t *testing.T) {
 	t.Parallel()
 	for name, ignore := range map[string]compare.Ignore{"in order": 0, "in any order": compare.IgnorePartition} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		inBubble(t, name, func(t *testing.T) {
 			log := spread(orders(0, 120), 3)
 			o := options(start(t, 3).write(log), start(t, 3).write(sticky(3)(restamp(dropHeaders(dropKeys(log))))))
 			o.Ignore, o.Wait = ignore, time.Hour

@@ -16,8 +16,7 @@ func TestACompactedTargetOfASourceThatIsNotCompacted(t *testing.T) {
 	// The older record keeps kfake from moving the log start when it compacts.
 	older := changed(orders(-1, 0), func(_ int, r *kgo.Record) { r.Key = []byte("older") })
 	for name, ignore := range map[string]compare.Ignore{"in order": 0, "in any partition": compare.IgnorePartition} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		inBubble(t, name, func(t *testing.T) {
 			source := start(t, 1).write(orders(0, 1001))
 			target := start(t, 1, "cleanup.policy=compact").write(older, orders(0, 1000)).write(orders(1000, 1001))
 			o := options(source, target)

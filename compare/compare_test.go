@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -40,23 +41,52 @@ type cluster struct {
 	admin   *kadm.Client
 }
 
+// bubble runs a parallel test on a virtual clock, so that a slow machine cannot use up a comparison's wait.
+func bubble(t *testing.T, test func(*testing.T)) {
+	t.Helper()
+	t.Parallel()
+	synctest.Test(t, test)
+}
+
+// inBubble does the same for a subtest.
+func inBubble(t *testing.T, name string, test func(*testing.T)) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) { bubble(t, test) })
+}
+
+// start starts a cluster in a bubble. Its topic has the settings, and deletes only what the test expires.
 func start(t *testing.T, partitions int32, settings ...string) *cluster {
 	t.Helper()
-	broker, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(rand.Text()))
+	return startBroker(t, new(kfake.VirtualNetwork)).create(partitions, settings...)
+}
+
+// startBroker starts a cluster without topics. If network is nil, it listens on the loopback interface.
+func startBroker(t *testing.T, network *kfake.VirtualNetwork, more ...kfake.Opt) *cluster {
+	t.Helper()
+	c := &cluster{t: t}
+	if network != nil {
+		more, c.options = append(more, kfake.ListenFn(network.Listen)), []kgo.Opt{kgo.Dialer(network.DialContext)}
+	}
+	var err error
+	c.broker, err = fakekafka.NewCluster(append(more, kfake.NumBrokers(1), kfake.ClusterID(rand.Text()))...)
 	check(t, err)
-	t.Cleanup(broker.Close)
-	c := &cluster{t: t, broker: broker, options: []kgo.Opt{kgo.SeedBrokers(broker.ListenAddrs()...)}}
-	c.client, err = kgo.NewClient(append(slices.Clone(c.options), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(10*time.Millisecond))...)
+	t.Cleanup(c.broker.Close)
+	c.options = slices.Clip(append(c.options, kgo.SeedBrokers(c.broker.ListenAddrs()...)))
+	c.client, err = kgo.NewClient(append(c.options, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DisableClientMetrics(), kgo.MetadataMinAge(10*time.Millisecond))...)
 	check(t, err)
 	t.Cleanup(c.client.Close)
 	c.admin = kadm.NewClient(c.client)
-	configs := map[string]*string{}
+	return c
+}
+
+func (c *cluster) create(partitions int32, settings ...string) *cluster {
+	c.t.Helper()
+	configs := map[string]string{}
 	for _, s := range settings {
 		key, value, _ := strings.Cut(s, "=")
-		configs[key] = &value
+		configs[key] = value
 	}
-	_, err = c.admin.CreateTopic(t.Context(), partitions, 1, configs, "orders")
-	check(t, err)
+	check(c.t, c.broker.CreateTopic("orders", partitions, configs))
 	return c
 }
 
@@ -87,7 +117,8 @@ func (c *cluster) expire(below int64) {
 	check(c.t, errors.Join(err, deleted.Error()))
 }
 
-var epoch = time.Now().Add(-time.Hour).Truncate(time.Second)
+// epoch is an hour before the clock of a bubble starts.
+var epoch = time.Date(1999, 12, 31, 23, 0, 0, 0, time.UTC)
 
 func at(n int) time.Time { return epoch.Add(time.Duration(n) * time.Millisecond) }
 
@@ -117,7 +148,7 @@ func options(source, target *cluster) compare.Options {
 func run(t *testing.T, o compare.Options, want compare.Outcome) *compare.Report {
 	t.Helper()
 	if want == compare.Proven {
-		o.Wait = time.Minute // a good copy does not wait, and a loaded machine must not end it early
+		o.Wait = time.Minute // longer than any passing fault of a test
 	}
 	r, err := compare.Run(t.Context(), o)
 	if r == nil {
@@ -188,8 +219,7 @@ func TestCopies(t *testing.T) {
 		},
 		{name: "an empty source proves nothing", target: orders(0, 5), outcome: compare.Empty},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			t.Parallel()
+		inBubble(t, tt.name, func(t *testing.T) {
 			source, target := start(t, 1).write(tt.source), start(t, 1).write(tt.target)
 			source.expire(tt.sourceStart)
 			target.expire(tt.targetStart)
@@ -213,217 +243,228 @@ func spread(log []kgo.Record, partitions int) []kgo.Record {
 }
 
 func TestARepartitionedCopy(t *testing.T) {
-	t.Parallel()
-	source := start(t, 3).write(spread(orders(0, 90), 3))
-	o := options(source, start(t, 2).write(spread(orders(0, 90), 2)))
-	if r := run(t, o, compare.Failed); !strings.Contains(r.Partitions[2].Reason, "has no partition orders-2") {
-		t.Errorf("the partition that the target lacks: %+v", r.Partitions[2])
-	}
-	o.Ignore = compare.IgnorePartition
-	if r := run(t, o, compare.Proven); r.Copied != 90 {
-		t.Errorf("%+v, want 90 copied", r.Counts)
-	}
-	o.Target = start(t, 2).write(spread(slices.Delete(orders(0, 90), 31, 32), 2)).options
-	if diff := cmp.Diff([]compare.Fault{{Kind: "missing", Source: 10, Target: -1}}, run(t, o, compare.Failed).Partitions[1].Faults); diff != "" {
-		t.Errorf("faults (-want +got):\n%s", diff)
-	}
+	bubble(t, func(t *testing.T) {
+		source := start(t, 3).write(spread(orders(0, 90), 3))
+		o := options(source, start(t, 2).write(spread(orders(0, 90), 2)))
+		if r := run(t, o, compare.Failed); !strings.Contains(r.Partitions[2].Reason, "has no partition orders-2") {
+			t.Errorf("the partition that the target lacks: %+v", r.Partitions[2])
+		}
+		o.Ignore = compare.IgnorePartition
+		if r := run(t, o, compare.Proven); r.Copied != 90 {
+			t.Errorf("%+v, want 90 copied", r.Counts)
+		}
+		o.Target = start(t, 2).write(spread(slices.Delete(orders(0, 90), 31, 32), 2)).options
+		if diff := cmp.Diff([]compare.Fault{{Kind: "missing", Source: 10, Target: -1}}, run(t, o, compare.Failed).Partitions[1].Faults); diff != "" {
+			t.Errorf("faults (-want +got):\n%s", diff)
+		}
+	})
 }
 
 func TestShardsCoverEachPartitionOnce(t *testing.T) {
-	t.Parallel()
-	log := spread(orders(0, 70), 7)
-	o := options(start(t, 7).write(log), start(t, 7).write(log))
-	var seen []int32
-	for o.Shards = 3; o.Shard < o.Shards; o.Shard++ {
-		for _, p := range run(t, o, compare.Proven).Partitions {
-			seen = append(seen, p.Partition)
+	bubble(t, func(t *testing.T) {
+		log := spread(orders(0, 70), 7)
+		o := options(start(t, 7).write(log), start(t, 7).write(log))
+		var seen []int32
+		for o.Shards = 3; o.Shard < o.Shards; o.Shard++ {
+			for _, p := range run(t, o, compare.Proven).Partitions {
+				seen = append(seen, p.Partition)
+			}
 		}
-	}
-	if slices.Sort(seen); !slices.Equal(seen, []int32{0, 1, 2, 3, 4, 5, 6}) {
-		t.Errorf("the shards have the partitions %v", seen)
-	}
-	empty := 0
-	for o.Shard, o.Shards = 0, 8; o.Shard < o.Shards; o.Shard++ {
-		r, err := compare.Run(t.Context(), o)
-		check(t, err)
-		if r.Outcome == compare.Empty {
-			empty++
+		if slices.Sort(seen); !slices.Equal(seen, []int32{0, 1, 2, 3, 4, 5, 6}) {
+			t.Errorf("the shards have the partitions %v", seen)
 		}
-	}
-	if empty != 1 {
-		t.Errorf("%d of 8 shards are empty, want 1", empty)
-	}
+		empty := 0
+		for o.Shard, o.Shards = 0, 8; o.Shard < o.Shards; o.Shard++ {
+			r, err := compare.Run(t.Context(), o)
+			check(t, err)
+			if r.Outcome == compare.Empty {
+				empty++
+			}
+		}
+		if empty != 1 {
+			t.Errorf("%d of 8 shards are empty, want 1", empty)
+		}
+	})
 }
 
 func TestALaggingCopyIsAwaited(t *testing.T) {
-	t.Parallel()
-	target := start(t, 1).write(orders(0, 40))
-	o := options(start(t, 1).write(orders(0, 100)), target)
-	rest := orders(40, 100)
-	o.Wait, o.Progress = time.Minute, func(p compare.Progress) {
-		if p.Total != 100 || p.Done != p.Copied {
-			t.Errorf("progress %+v", p)
+	bubble(t, func(t *testing.T) {
+		target := start(t, 1).write(orders(0, 40))
+		o := options(start(t, 1).write(orders(0, 100)), target)
+		rest := orders(40, 100)
+		o.Wait, o.Progress = time.Minute, func(p compare.Progress) {
+			if p.Total != 100 || p.Done != p.Copied {
+				t.Errorf("progress %+v", p)
+			}
+			if p.Copied == 40 {
+				target.write(rest)
+				rest = nil
+			}
 		}
-		if p.Copied == 40 {
-			target.write(rest)
-			rest = nil
-		}
-	}
-	run(t, o, compare.Proven)
+		run(t, o, compare.Proven)
+	})
 }
 
 func TestACheckpointOutlastsRetention(t *testing.T) {
-	t.Parallel()
-	source, target := start(t, 1).write(orders(0, 3000)), start(t, 1).write(orders(-10, 3000))
-	o := options(source, target)
-	o.Checkpoint = filepath.Join(t.TempDir(), "progress.json")
-	run(t, o, compare.Proven)
-	source.write(orders(3000, 3100)).expire(2990)
-	target.write(orders(2995, 3100)).expire(3005)
-	if r := run(t, o, compare.Proven); r.Copied != 3100 || r.Duplicates != 5 {
-		t.Errorf("%+v, want 3100 copied and 5 duplicates", r.Counts)
-	}
-
-	source.write(orders(3100, 3200))
-	target.write(orders(3100, 3150), orders(3151, 3200))
-	for range 2 { // the fault is not forgotten
-		if n, err := run(t, o, compare.Failed).WriteMissing(t.Context(), new(bytes.Buffer), o.Source); n != 1 || err != nil {
-			t.Errorf("%d records were exported, with the error %v", n, err)
+	bubble(t, func(t *testing.T) {
+		source, target := start(t, 1).write(orders(0, 3000)), start(t, 1).write(orders(-10, 3000))
+		o := options(source, target)
+		o.Checkpoint = filepath.Join(t.TempDir(), "progress.json")
+		run(t, o, compare.Proven)
+		source.write(orders(3000, 3100)).expire(2990)
+		target.write(orders(2995, 3100)).expire(3005)
+		if r := run(t, o, compare.Proven); r.Copied != 3100 || r.Duplicates != 5 {
+			t.Errorf("%+v, want 3100 copied and 5 duplicates", r.Counts)
 		}
-	}
+
+		source.write(orders(3100, 3200))
+		target.write(orders(3100, 3150), orders(3151, 3200))
+		for range 2 { // the fault is not forgotten
+			if n, err := run(t, o, compare.Failed).WriteMissing(t.Context(), new(bytes.Buffer), o.Source); n != 1 || err != nil {
+				t.Errorf("%d records were exported, with the error %v", n, err)
+			}
+		}
+	})
 }
 
 func TestAGapNextToDeletedCopiesMayBeAnyOfThem(t *testing.T) {
-	t.Parallel()
-	source, target := start(t, 1).write(orders(0, 10)), start(t, 1).write(orders(0, 10))
-	o := options(source, target)
-	o.Checkpoint = filepath.Join(t.TempDir(), "progress.json")
-	run(t, o, compare.Proven)
-	source.write(orders(10, 35))
-	target.write(orders(15, 35)).expire(25)
-	r := run(t, o, compare.Failed)
-	if reason := r.Partitions[0].Reason; r.Missing != 5 || !strings.Contains(reason, "as early as source offset 10") {
-		t.Errorf("%d are missing, with the reason %q; want 5, and where the loss may begin", r.Missing, reason)
-	}
-	if n, err := r.WriteMissing(t.Context(), new(bytes.Buffer), o.Source); n != 20 || err != nil {
-		t.Errorf("%d records were exported, with the error %v; want all 20 that may be missing", n, err)
-	}
+	bubble(t, func(t *testing.T) {
+		source, target := start(t, 1).write(orders(0, 10)), start(t, 1).write(orders(0, 10))
+		o := options(source, target)
+		o.Checkpoint = filepath.Join(t.TempDir(), "progress.json")
+		run(t, o, compare.Proven)
+		source.write(orders(10, 35))
+		target.write(orders(15, 35)).expire(25)
+		r := run(t, o, compare.Failed)
+		if reason := r.Partitions[0].Reason; r.Missing != 5 || !strings.Contains(reason, "as early as source offset 10") {
+			t.Errorf("%d are missing, with the reason %q; want 5, and where the loss may begin", r.Missing, reason)
+		}
+		if n, err := r.WriteMissing(t.Context(), new(bytes.Buffer), o.Source); n != 20 || err != nil {
+			t.Errorf("%d records were exported, with the error %v; want all 20 that may be missing", n, err)
+		}
+	})
 }
 
 func TestRecordsThatExpireBetweenRunsAreNotProven(t *testing.T) {
-	t.Parallel()
-	source, target := start(t, 1).write(orders(0, 10)), start(t, 1).write(orders(0, 10))
-	o := options(source, target)
-	o.Checkpoint = filepath.Join(t.TempDir(), "progress.json")
-	run(t, o, compare.Proven)
-	source.write(orders(10, 30)).expire(20)
-	target.write(orders(20, 30))
-	run(t, o, compare.NotProven)
-	run(t, o, compare.NotProven)
+	bubble(t, func(t *testing.T) {
+		source, target := start(t, 1).write(orders(0, 10)), start(t, 1).write(orders(0, 10))
+		o := options(source, target)
+		o.Checkpoint = filepath.Join(t.TempDir(), "progress.json")
+		run(t, o, compare.Proven)
+		source.write(orders(10, 30)).expire(20)
+		target.write(orders(20, 30))
+		run(t, o, compare.NotProven)
+		run(t, o, compare.NotProven)
+	})
 }
 
 func TestWhatIsRefused(t *testing.T) {
-	t.Parallel()
-	source, target, other := start(t, 1).write(orders(0, 10)), start(t, 1).write(orders(0, 10)), start(t, 1)
-	saved := options(source, target)
-	saved.Checkpoint, saved.Since = filepath.Join(t.TempDir(), "progress.json"), at(5)
-	run(t, saved, compare.Proven)
-	notes := filepath.Join(t.TempDir(), "notes.txt")
-	check(t, os.WriteFile(notes, []byte("notes"), 0o600))
-	for want, change := range map[string]func(*compare.Options){
-		"no topic is given":         func(o *compare.Options) { o.Topics = nil },
-		"have the same target":      func(o *compare.Options) { o.Topics = map[string]string{"a": "c", "b": "c"} },
-		"there is no shard 2 of 2":  func(o *compare.Options) { o.Shard, o.Shards = 2, 2 },
-		"the source has no topic":   func(o *compare.Options) { o.Topics = map[string]string{"order": "orders"} },
-		"of the same cluster":       func(o *compare.Options) { o.Target = o.Source },
-		"was recreated, or is not":  func(o *compare.Options) { o.Target = other.options },
-		"covers only the records":   func(o *compare.Options) { o.Since = time.Time{} },
-		"with other ignored parts":  func(o *compare.Options) { o.Ignore = compare.IgnoreKey },
-		"is not a checkpoint":       func(o *compare.Options) { o.Checkpoint = notes },
-		"no such file or directory": func(o *compare.Options) { o.Checkpoint = filepath.Join(t.TempDir(), "a", "b") },
-	} {
-		o := saved
-		change(&o)
-		if r, err := compare.Run(t.Context(), o); r != nil || err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("the report %+v and the error %v, want only an error with %q", r, err, want)
+	bubble(t, func(t *testing.T) {
+		source, target, other := start(t, 1).write(orders(0, 10)), start(t, 1).write(orders(0, 10)), start(t, 1)
+		saved := options(source, target)
+		saved.Checkpoint, saved.Since = filepath.Join(t.TempDir(), "progress.json"), at(5)
+		run(t, saved, compare.Proven)
+		notes := filepath.Join(t.TempDir(), "notes.txt")
+		check(t, os.WriteFile(notes, []byte("notes"), 0o600))
+		for want, change := range map[string]func(*compare.Options){
+			"no topic is given":         func(o *compare.Options) { o.Topics = nil },
+			"have the same target":      func(o *compare.Options) { o.Topics = map[string]string{"a": "c", "b": "c"} },
+			"there is no shard 2 of 2":  func(o *compare.Options) { o.Shard, o.Shards = 2, 2 },
+			"the source has no topic":   func(o *compare.Options) { o.Topics = map[string]string{"order": "orders"} },
+			"of the same cluster":       func(o *compare.Options) { o.Target = o.Source },
+			"was recreated, or is not":  func(o *compare.Options) { o.Target = other.options },
+			"covers only the records":   func(o *compare.Options) { o.Since = time.Time{} },
+			"with other ignored parts":  func(o *compare.Options) { o.Ignore = compare.IgnoreKey },
+			"is not a checkpoint":       func(o *compare.Options) { o.Checkpoint = notes },
+			"no such file or directory": func(o *compare.Options) { o.Checkpoint = filepath.Join(t.TempDir(), "a", "b") },
+		} {
+			o := saved
+			change(&o)
+			if r, err := compare.Run(t.Context(), o); r != nil || err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("the report %+v and the error %v, want only an error with %q", r, err, want)
+			}
 		}
-	}
+	})
 }
 
 func TestFollowContinuesUntilAFault(t *testing.T) {
-	t.Parallel()
-	source, target := start(t, 1).write(orders(0, 10)), start(t, 1).write(orders(0, 10))
-	var copied []int64
-	r, err := compare.Follow(t.Context(), options(source, target), 500*time.Millisecond, func(r *compare.Report) error {
-		switch copied = append(copied, r.Copied); len(copied) {
-		case 1:
-			for _, c := range []*cluster{source, target} {
-				_, err := c.admin.CreatePartitions(t.Context(), 1, "orders")
-				check(t, err)
-				c.client.PurgeTopicsFromClient("orders")
-				c.write(spread(orders(10, 20), 2))
+	bubble(t, func(t *testing.T) {
+		source, target := start(t, 1).write(orders(0, 10)), start(t, 1).write(orders(0, 10))
+		var copied []int64
+		r, err := compare.Follow(t.Context(), options(source, target), 500*time.Millisecond, func(r *compare.Report) error {
+			switch copied = append(copied, r.Copied); len(copied) {
+			case 1:
+				for _, c := range []*cluster{source, target} {
+					_, err := c.admin.CreatePartitions(t.Context(), 1, "orders")
+					check(t, err)
+					c.client.PurgeTopicsFromClient("orders")
+					c.write(spread(orders(10, 20), 2))
+				}
+			case 2:
+				source.write(orders(20, 30))
+				target.write(orders(21, 30))
 			}
-		case 2:
-			source.write(orders(20, 30))
-			target.write(orders(21, 30))
+			return nil
+		})
+		if !errors.Is(err, compare.ErrFailed) || r.Missing != 1 || !slices.Equal(copied, []int64{10, 20, 29}) {
+			t.Errorf("the rounds copied %v and ended with %v", copied, err)
 		}
-		return nil
 	})
-	if !errors.Is(err, compare.ErrFailed) || r.Missing != 1 || !slices.Equal(copied, []int64{10, 20, 29}) {
-		t.Errorf("the rounds copied %v and ended with %v", copied, err)
-	}
 }
 
 func TestFollowOutlastsAnOutage(t *testing.T) {
-	t.Parallel()
-	target := start(t, 1).write(orders(0, 10))
-	var outcomes []compare.Outcome
-	enough := errors.New("enough")
-	_, err := compare.Follow(t.Context(), options(start(t, 1).write(orders(0, 10)), target), 100*time.Millisecond, func(r *compare.Report) error {
-		switch outcomes = append(outcomes, r.Outcome); len(outcomes) {
-		case 1:
-			target.broker.ControlKey(int16(kmsg.DescribeConfigs), func(req kmsg.Request) (kmsg.Response, error, bool) {
-				return req.ResponseKind(), nil, true // once, without the topic
-			})
-		case 3:
-			return enough
+	bubble(t, func(t *testing.T) {
+		target := start(t, 1).write(orders(0, 10))
+		var outcomes []compare.Outcome
+		enough := errors.New("enough")
+		_, err := compare.Follow(t.Context(), options(start(t, 1).write(orders(0, 10)), target), 100*time.Millisecond, func(r *compare.Report) error {
+			switch outcomes = append(outcomes, r.Outcome); len(outcomes) {
+			case 1:
+				target.broker.ControlKey(int16(kmsg.DescribeConfigs), func(req kmsg.Request) (kmsg.Response, error, bool) {
+					return req.ResponseKind(), nil, true // once, without the topic
+				})
+			case 3:
+				return enough
+			}
+			return nil
+		})
+		if want := []compare.Outcome{compare.Proven, compare.NotProven, compare.Proven}; !errors.Is(err, enough) || !slices.Equal(outcomes, want) {
+			t.Errorf("the rounds were %v and ended with %v, want %v", outcomes, err, want)
 		}
-		return nil
 	})
-	if want := []compare.Outcome{compare.Proven, compare.NotProven, compare.Proven}; !errors.Is(err, enough) || !slices.Equal(outcomes, want) {
-		t.Errorf("the rounds were %v and ended with %v, want %v", outcomes, err, want)
-	}
 }
 
 func TestAnInterruptedRunIsNotProven(t *testing.T) {
-	t.Parallel()
-	o := options(start(t, 1).write(orders(0, 100)), start(t, 1).write(orders(0, 40)))
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	o.Wait, o.Progress = time.Minute, func(compare.Progress) { cancel() }
-	if r, err := compare.Run(ctx, o); r == nil || !errors.Is(err, compare.ErrNotProven) || !errors.Is(err, context.Canceled) {
-		t.Errorf("the report %+v and the error %v", r, err)
-	}
+	bubble(t, func(t *testing.T) {
+		o := options(start(t, 1).write(orders(0, 100)), start(t, 1).write(orders(0, 40)))
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		o.Wait, o.Progress = time.Minute, func(compare.Progress) { cancel() }
+		if r, err := compare.Run(ctx, o); r == nil || !errors.Is(err, compare.ErrNotProven) || !errors.Is(err, context.Canceled) {
+			t.Errorf("the report %+v and the error %v", r, err)
+		}
+	})
 }
 
 func TestMissingRecordsAreExported(t *testing.T) {
-	t.Parallel()
-	o := options(start(t, 1).write(orders(0, 100)), start(t, 1).write(orders(0, 10), orders(40, 60), orders(61, 100)))
-	var file bytes.Buffer
-	n, err := run(t, o, compare.Failed).WriteMissing(t.Context(), &file, o.Source)
-	check(t, err)
-	var got []kgo.Record
-	for line := range bytes.Lines(file.Bytes()) {
-		var r kgo.Record
-		check(t, json.Unmarshal(line, &r))
-		if got = append(got, r); !r.Timestamp.Equal(at(int(r.Offset))) {
-			t.Errorf("the offset does not match the timestamp: %s", line)
+	bubble(t, func(t *testing.T) {
+		o := options(start(t, 1).write(orders(0, 100)), start(t, 1).write(orders(0, 10), orders(40, 60), orders(61, 100)))
+		var file bytes.Buffer
+		n, err := run(t, o, compare.Failed).WriteMissing(t.Context(), &file, o.Source)
+		check(t, err)
+		var got []kgo.Record
+		for line := range bytes.Lines(file.Bytes()) {
+			var r kgo.Record
+			check(t, json.Unmarshal(line, &r))
+			if got = append(got, r); !r.Timestamp.Equal(at(int(r.Offset))) {
+				t.Errorf("the offset does not match the timestamp: %s", line)
+			}
 		}
-	}
-	same := func(a, b kgo.Record) bool {
-		return bytes.Equal(a.Key, b.Key) && bytes.Equal(a.Value, b.Value) && cmp.Equal(a.Headers, b.Headers)
-	}
-	if n != 31 || !slices.EqualFunc(got, slices.Concat(orders(10, 40), orders(60, 61)), same) {
-		t.Errorf("%d records were exported:\n%s", n, &file)
-	}
+		same := func(a, b kgo.Record) bool {
+			return bytes.Equal(a.Key, b.Key) && bytes.Equal(a.Value, b.Value) && cmp.Equal(a.Headers, b.Headers)
+		}
+		if n != 31 || !slices.EqualFunc(got, slices.Concat(orders(10, 40), orders(60, 61)), same) {
+			t.Errorf("%d records were exported:\n%s", n, &file)
+		}
+	})
 }

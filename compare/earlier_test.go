@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -36,7 +35,7 @@ func TestRecordsThatLackedACopyAreNotExcusedByTheirDeletion(t *testing.T) {
 					settings = append(settings, compacted)
 				}
 				log := changed(recent(0, 110), func(_ int, r *kgo.Record) { r.Key = r.Value })
-				source, target := retaining(t, settings...).write(log[:100]), retaining(t, settings...).write(damage(log[:100]))
+				source, target := start(t, 1, settings...).write(log[:100]), start(t, 1, settings...).write(damage(log[:100]))
 				o := resumable(t, source, target)
 				o.Ignore = m.ignore
 				if r, _ := compare.Run(t.Context(), o); r.Pending+r.Missing != 50 {
@@ -56,10 +55,9 @@ func TestRecordsThatLackedACopyAreNotExcusedByTheirDeletion(t *testing.T) {
 }
 
 func TestRecordsThatArePurgedBetweenRunsAreCounted(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble(t, func(t *testing.T) {
 		log := recent(0, 40)
-		source, target := retaining(t, forEver).write(log[:10]), retaining(t, forEver).write(log[:10])
+		source, target := start(t, 1, forEver).write(log[:10]), start(t, 1, forEver).write(log[:10])
 		o := resumable(t, source, target)
 		run(t, o, compare.Proven)
 		source.write(log[10:]).expire(25)
@@ -74,10 +72,9 @@ func TestRecordsThatArePurgedBetweenRunsAreCounted(t *testing.T) {
 }
 
 func TestAStoppedCopierIsNamedInEachRound(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble(t, func(t *testing.T) {
 		log := recent(0, 60)
-		source, target := retaining(t, oneDay).write(log), retaining(t, oneDay).write(log[:10])
+		source, target := start(t, 1, oneDay).write(log), start(t, 1, oneDay).write(log[:10])
 		var reasons []string
 		enough := errors.New("enough")
 		_, err := compare.Follow(t.Context(), options(source, target), time.Minute, func(r *compare.Report) error {
@@ -109,8 +106,7 @@ func TestSinceFindsRecordsWithOldTimestampsThatWereNotCopied(t *testing.T) {
 		"a copier that began later":   {nil, compare.Empty},
 		"the copies of an older copy": {restamp(log), compare.Empty},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		inBubble(t, name, func(t *testing.T) {
 			o := options(start(t, 1).write(log), start(t, 1).write(tt.copied))
 			o.Since = at(1000)
 			if r := run(t, o, tt.want); tt.want == compare.NotProven && r.Pending != 40 {
@@ -121,12 +117,11 @@ func TestSinceFindsRecordsWithOldTimestampsThatWereNotCopied(t *testing.T) {
 }
 
 func TestSinceFindsACopierThatStoppedBeforeTheSourcesFirstRecord(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble(t, func(t *testing.T) {
 		log := aged()
-		source := retaining(t).write(log)
+		source := start(t, 1).write(log)
 		source.expire(60)
-		o := options(source, retaining(t).write(log[:50]))
+		o := options(source, start(t, 1).write(log[:50]))
 		o.Since = time.Now()
 		check(t, o.SetStoredOffsets(map[string]int64{"orders": 49}))
 		if r := run(t, o, compare.NotProven); r.Pending != 40 {
@@ -136,10 +131,9 @@ func TestSinceFindsACopierThatStoppedBeforeTheSourcesFirstRecord(t *testing.T) {
 }
 
 func TestFirstRecordsThatWereNotExcusedAreRemembered(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble(t, func(t *testing.T) {
 		log := recent(0, 100)
-		source, target := retaining(t, oneDay).write(log), retaining(t, oneDay).write(log)
+		source, target := start(t, 1, oneDay).write(log), start(t, 1, oneDay).write(log)
 		target.expire(30)
 		o := resumable(t, source, target)
 		if p := run(t, o, compare.NotProven).Partitions[0]; !strings.Contains(p.Reason, "its retention.ms does not explain that") {
@@ -155,10 +149,9 @@ func TestFirstRecordsThatWereNotExcusedAreRemembered(t *testing.T) {
 }
 
 func TestKeysThatLackedACopyAreComparedAgainAlthoughTheyAreOlderThanSince(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble(t, func(t *testing.T) {
 		log := changed(aged(), func(i int, r *kgo.Record) { r.Timestamp = time.Now().Add(time.Duration(i/99-1) * 2 * time.Hour) })
-		source, target := retaining(t, "cleanup.policy=compact").write(log[:99]), retaining(t, "cleanup.policy=compact").write(log[:60])
+		source, target := start(t, 1, "cleanup.policy=compact").write(log[:99]), start(t, 1, "cleanup.policy=compact").write(log[:60])
 		o := resumable(t, source, target)
 		o.Since = time.Now().Add(-time.Hour)
 		run(t, o, compare.NotProven)
@@ -171,11 +164,10 @@ func TestKeysThatLackedACopyAreComparedAgainAlthoughTheyAreOlderThanSince(t *tes
 }
 
 func TestOffsetsBeforeTheMarkExcuseNoLaterRecord(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble(t, func(t *testing.T) {
 		const bySize = "retention.bytes=300"
 		log := recent(0, 200)
-		source, target := retaining(t, bySize).transact(kgo.TryCommit, log[:100]), retaining(t, bySize).write(log[:100])
+		source, target := start(t, 1, bySize).transact(kgo.TryCommit, log[:100]), start(t, 1, bySize).write(log[:100])
 		o := resumable(t, source, target)
 		run(t, o, compare.Proven)
 		source.write(log[100:])

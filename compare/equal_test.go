@@ -87,8 +87,7 @@ func TestTheVerdictFollowsTheRule(t *testing.T) {
 			outcome: compare.NotProven, duplicates: -1, reason: "equal records",
 		},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			t.Parallel()
+		inBubble(t, tt.name, func(t *testing.T) {
 			stamps := map[bool]string{false: "message.timestamp.type=CreateTime", true: "message.timestamp.type=LogAppendTime"}
 			source, target := start(t, 1).write(tt.source), start(t, 1, stamps[tt.appendTime]).write(tt.target)
 			source.expire(tt.sourceStart)
@@ -110,8 +109,7 @@ func TestTheVerdictDoesNotDependOnDistances(t *testing.T) {
 	t.Parallel()
 	join := slices.Concat[[]kgo.Record]
 	for _, n := range harness.ByTier([]int{1, 65, 4097}, []int{1, 63, 64, 65, 1023, 1024, 1025, 4095, 4096, 4097}) {
-		t.Run(strconv.Itoa(n), func(t *testing.T) {
-			t.Parallel()
+		inBubble(t, strconv.Itoa(n), func(t *testing.T) {
 			end := 2*n + 10
 			source := start(t, 1).write(orders(-5, end))
 			source.expire(5)
@@ -146,8 +144,7 @@ func TestTheVerdictDoesNotDependOnTheLengthOfARepetition(t *testing.T) {
 	t.Parallel()
 	join := slices.Concat[[]kgo.Record]
 	for _, n := range harness.ByTier([]int{2, 33, 65}, []int{2, 31, 32, 33, 63, 64, 65, 1025, 4097}) {
-		t.Run(strconv.Itoa(n), func(t *testing.T) {
-			t.Parallel()
+		inBubble(t, strconv.Itoa(n), func(t *testing.T) {
 			cycle, equal, few := slices.Repeat(orders(0, n), 6), letters(strings.Repeat("A", n+3)), readings(n+400, 1)
 			expired := 2*n + 1
 			for name, tt := range map[string]struct {
@@ -183,42 +180,45 @@ func TestTheVerdictDoesNotDependOnTheLengthOfARepetition(t *testing.T) {
 }
 
 func TestAReplayOfExpiredRecordsAltersNothing(t *testing.T) {
-	t.Parallel()
-	log := changed(orders(0, 20), func(_ int, r *kgo.Record) { r.Timestamp = at(0) })
-	source := start(t, 1).write(log)
-	source.expire(10)
-	for _, replay := range [][]kgo.Record{log[:12], log[:2]} {
-		if r := run(t, options(source, start(t, 1).write(log[:18], replay)), compare.NotProven); r.Pending != 2 {
-			t.Errorf("after a replay of %d records: %+v, want 2 pending", len(replay), r.Counts)
+	bubble(t, func(t *testing.T) {
+		log := changed(orders(0, 20), func(_ int, r *kgo.Record) { r.Timestamp = at(0) })
+		source := start(t, 1).write(log)
+		source.expire(10)
+		for _, replay := range [][]kgo.Record{log[:12], log[:2]} {
+			if r := run(t, options(source, start(t, 1).write(log[:18], replay)), compare.NotProven); r.Pending != 2 {
+				t.Errorf("after a replay of %d records: %+v, want 2 pending", len(replay), r.Counts)
+			}
 		}
-	}
+	})
 }
 
 // The first run cannot tell which repetition is the start, so it must not save one.
 func TestAResumedRunLooksAgainForAStartAmongRepetitions(t *testing.T) {
-	t.Parallel()
-	cycle := slices.Repeat(orders(0, 100), 9)
-	source, target := start(t, 1).write(cycle), start(t, 1).write(cycle[:600])
-	source.expire(250)
-	o := options(source, target)
-	o.Checkpoint = filepath.Join(t.TempDir(), "checkpoint.json")
-	run(t, o, compare.NotProven)
-	target.write(cycle[600:])
-	if r := run(t, o, compare.Proven); r.Duplicates != 0 {
-		t.Errorf("%+v, want no duplicate", r.Counts)
-	}
+	bubble(t, func(t *testing.T) {
+		cycle := slices.Repeat(orders(0, 100), 9)
+		source, target := start(t, 1).write(cycle), start(t, 1).write(cycle[:600])
+		source.expire(250)
+		o := options(source, target)
+		o.Checkpoint = filepath.Join(t.TempDir(), "checkpoint.json")
+		run(t, o, compare.NotProven)
+		target.write(cycle[600:])
+		if r := run(t, o, compare.Proven); r.Duplicates != 0 {
+			t.Errorf("%+v, want no duplicate", r.Counts)
+		}
+	})
 }
 
 func TestALaggingCopyOfACycleDoesNotFail(t *testing.T) {
-	t.Parallel()
-	cycle := slices.Repeat(orders(0, 100), 3)
-	source := start(t, 1).write(cycle)
-	source.expire(78)
-	run(t, options(source, start(t, 1).write(cycle[:107])), compare.NotProven)
+	bubble(t, func(t *testing.T) {
+		cycle := slices.Repeat(orders(0, 100), 3)
+		source := start(t, 1).write(cycle)
+		source.expire(78)
+		run(t, options(source, start(t, 1).write(cycle[:107])), compare.NotProven)
 
-	trimmed := start(t, 1).write(cycle[:250])
-	trimmed.expire(130)
-	run(t, options(start(t, 1).write(cycle), trimmed), compare.NotProven)
+		trimmed := start(t, 1).write(cycle[:250])
+		trimmed.expire(130)
+		run(t, options(start(t, 1).write(cycle), trimmed), compare.NotProven)
+	})
 }
 
 func TestTheCopyOfAnExpiredSnapshotSaysNothingOfTheNextOne(t *testing.T) {
@@ -235,7 +235,7 @@ func TestTheCopyOfAnExpiredSnapshotSaysNothingOfTheNextOne(t *testing.T) {
 				return each(func(_ int, r *kgo.Record) { r.Timestamp = time.Now().Add(-age) })
 			}
 			yesterday, today := published(24*time.Hour)(tt.earlier), published(time.Hour)(orders(0, 100))
-			source, target := retaining(t).write(yesterday, today), retaining(t, "message.timestamp.type=LogAppendTime").write(yesterday)
+			source, target := start(t, 1).write(yesterday, today), start(t, 1, "message.timestamp.type=LogAppendTime").write(yesterday)
 			source.expire(int64(len(yesterday)))
 			o := resumable(t, source, target)
 			if r := run(t, o, compare.NotProven); r.Pending != 100 || !strings.Contains(r.Partitions[0].Reason, "before their originals") {

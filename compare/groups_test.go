@@ -130,7 +130,7 @@ func TestGroups(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				filled := func(records log) *cluster {
-					c := startInBubble(t, 1)
+					c := start(t, 1)
 					c.admin = kadm.NewClient(c.client)
 					if tt.policy != "" {
 						check(t, c.broker.DeleteTopic("orders"))
@@ -178,10 +178,9 @@ func offsetSync(source, target uint64) *kgo.Record {
 }
 
 func TestGroupsCountNeitherMarkersNorAbortedRecords(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		source := startInBubble(t, 1).transact(kgo.TryCommit, orders(0, 10)).transact(kgo.TryAbort, orders(50, 60)).transact(kgo.TryCommit, orders(10, 20))
-		target := startInBubble(t, 1).transact(kgo.TryCommit, orders(0, 12)).transact(kgo.TryAbort, orders(12, 15)).transact(kgo.TryCommit, orders(12, 20))
+	bubble(t, func(t *testing.T) {
+		source := start(t, 1).transact(kgo.TryCommit, orders(0, 10)).transact(kgo.TryAbort, orders(50, 60)).transact(kgo.TryCommit, orders(10, 20))
+		target := start(t, 1).transact(kgo.TryCommit, orders(0, 12)).transact(kgo.TryAbort, orders(12, 15)).transact(kgo.TryCommit, orders(12, 20))
 		source.commit("billing-ahead", 10).commit("billing-behind", 33)
 		target.commit("billing-ahead", 18).commit("billing-behind", 10)
 		groups := run(t, withGroups(source, target), compare.Failed).Groups
@@ -192,11 +191,10 @@ func TestGroupsCountNeitherMarkersNorAbortedRecords(t *testing.T) {
 }
 
 func TestAGroupNeedsATargetOffsetForEachPartitionWithRecords(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble(t, func(t *testing.T) {
 		second := changed(orders(0, 10), func(_ int, r *kgo.Record) { r.Partition = 1 })
-		source := startInBubble(t, 3).write(orders(0, 10), second).commit("billing", 10, 10, 0)
-		target := startInBubble(t, 3).write(orders(0, 10), second).commit("billing", 10)
+		source := start(t, 3).write(orders(0, 10), second).commit("billing", 10, 10, 0)
+		target := start(t, 3).write(orders(0, 10), second).commit("billing", 10)
 		if reason := run(t, withGroups(source, target), compare.NotProven).Groups[0].Reason; !strings.HasPrefix(reason, "orders-1: ") {
 			t.Errorf("the reason is %q, want it to name orders-1", reason)
 		}
@@ -206,25 +204,25 @@ func TestAGroupNeedsATargetOffsetForEachPartitionWithRecords(t *testing.T) {
 }
 
 func TestALiveGroupDoesNotSeemToSkip(t *testing.T) {
-	t.Parallel()
-	source, target := start(t, 1).write(orders(0, 100)).commit("billing", 10), start(t, 1).write(orders(0, 100)).commit("billing", 10)
-	target.broker.ControlKey(int16(kmsg.OffsetFetch), func(kmsg.Request) (kmsg.Response, error, bool) {
-		target.broker.DropControl()
-		target.broker.SleepControl(func() {
-			source.write(orders(100, 120)).commit("billing", 105)
-			target.write(orders(100, 110)).commit("billing", 103)
+	bubble(t, func(t *testing.T) {
+		source, target := start(t, 1).write(orders(0, 100)).commit("billing", 10), start(t, 1).write(orders(0, 100)).commit("billing", 10)
+		target.broker.ControlKey(int16(kmsg.OffsetFetch), func(kmsg.Request) (kmsg.Response, error, bool) {
+			target.broker.DropControl()
+			target.broker.SleepControl(func() {
+				source.write(orders(100, 120)).commit("billing", 105)
+				target.write(orders(100, 110)).commit("billing", 103)
+			})
+			return nil, nil, false
 		})
-		return nil, nil, false
+		if g := run(t, withGroups(source, target), compare.Proven).Groups[0]; g.Repeated != 2 {
+			t.Errorf("%+v, want 2 repeated", g)
+		}
 	})
-	if g := run(t, withGroups(source, target), compare.Proven).Groups[0]; g.Repeated != 2 {
-		t.Errorf("%+v, want 2 repeated", g)
-	}
 }
 
 func TestGroupsThatCannotBeCheckedAreNotProven(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		source, target := startInBubble(t, 1).write(orders(0, 10)), startInBubble(t, 1).write(orders(0, 10))
+	bubble(t, func(t *testing.T) {
+		source, target := start(t, 1).write(orders(0, 10)), start(t, 1).write(orders(0, 10))
 		o := withGroups(source, target)
 		want := func(reason string) {
 			t.Helper()
@@ -246,19 +244,20 @@ func TestGroupsThatCannotBeCheckedAreNotProven(t *testing.T) {
 }
 
 func TestEveryShardReportsAPatternThatMatchesNoGroup(t *testing.T) {
-	t.Parallel()
-	log := spread(orders(0, 20), 2)
-	o := withGroups(start(t, 2).write(log).commit("billing", 5, -1), start(t, 2).write(log).commit("billing", 5, -1))
-	checked := 0
-	for o.Shards = 2; o.Shard < o.Shards; o.Shard++ {
-		checked += len(run(t, o, compare.Proven).Groups)
-		mistyped := o
-		mistyped.Groups = "biling"
-		run(t, mistyped, compare.NotProven)
-	}
-	if checked != 1 {
-		t.Errorf("%d shards have checked the group, want 1", checked)
-	}
+	bubble(t, func(t *testing.T) {
+		log := spread(orders(0, 20), 2)
+		o := withGroups(start(t, 2).write(log).commit("billing", 5, -1), start(t, 2).write(log).commit("billing", 5, -1))
+		checked := 0
+		for o.Shards = 2; o.Shard < o.Shards; o.Shard++ {
+			checked += len(run(t, o, compare.Proven).Groups)
+			mistyped := o
+			mistyped.Groups = "biling"
+			run(t, mistyped, compare.NotProven)
+		}
+		if checked != 1 {
+			t.Errorf("%d shards have checked the group, want 1", checked)
+		}
+	})
 }
 
 // listGroups makes the broker list groups with the given protocol types.
@@ -275,11 +274,12 @@ func (c *cluster) listGroups(types map[string]string) *cluster {
 }
 
 func TestGroupsOfOtherTypesAreNamed(t *testing.T) {
-	t.Parallel()
-	log := orders(0, 20)
-	source := start(t, 1).write(log).commit("billing-app", 5).listGroups(map[string]string{"billing-app": "streams", "billing-queue": "share"})
-	groups := run(t, withGroups(source, start(t, 1).write(log)), compare.NotProven).Groups
-	if len(groups) != 2 || groups[0].NeedsTranslation || !strings.Contains(groups[0].Reason, "kafka-streams-groups.sh") || !strings.Contains(groups[1].Reason, "share group") {
-		t.Errorf("got %+v, want a streams group that translate does not repair, and a share group", groups)
-	}
+	bubble(t, func(t *testing.T) {
+		log := orders(0, 20)
+		source := start(t, 1).write(log).commit("billing-app", 5).listGroups(map[string]string{"billing-app": "streams", "billing-queue": "share"})
+		groups := run(t, withGroups(source, start(t, 1).write(log)), compare.NotProven).Groups
+		if len(groups) != 2 || groups[0].NeedsTranslation || !strings.Contains(groups[0].Reason, "kafka-streams-groups.sh") || !strings.Contains(groups[1].Reason, "share group") {
+			t.Errorf("got %+v, want a streams group that translate does not repair, and a share group", groups)
+		}
+	})
 }

@@ -71,8 +71,7 @@ var everyMethod = map[compare.Method]struct {
 func TestOffsetsThatAnOpenTransactionHidesAreNotProven(t *testing.T) {
 	t.Parallel()
 	for method, tt := range everyMethod {
-		t.Run(string(method), func(t *testing.T) {
-			t.Parallel()
+		inBubble(t, string(method), func(t *testing.T) {
 			source, target := start(t, 1, tt.settings...).write(orders(0, 1)), start(t, 1, tt.settings...).write(orders(0, 1))
 			source.beginTransaction("open", orders(1, 2))
 			source.write(orders(2, 1000))
@@ -94,8 +93,7 @@ func TestOffsetsThatAnOpenTransactionHidesAreNotProven(t *testing.T) {
 func TestOffsetsAreComparedOnceTheirTransactionEnds(t *testing.T) {
 	t.Parallel()
 	for method, tt := range everyMethod {
-		t.Run(string(method), func(t *testing.T) {
-			t.Parallel()
+		inBubble(t, string(method), func(t *testing.T) {
 			source, target := start(t, 1, tt.settings...).write(orders(0, 1)), start(t, 1, tt.settings...).write(orders(0, 5))
 			commit := source.beginTransaction("first", orders(1, 3))
 			source.write(orders(3, 5))
@@ -113,37 +111,39 @@ func TestOffsetsAreComparedOnceTheirTransactionEnds(t *testing.T) {
 }
 
 func TestFollowWaitsForATransactionLongerThanItsInterval(t *testing.T) {
-	t.Parallel()
-	source, target := start(t, 1).write(orders(0, 1)), start(t, 1).write(orders(0, 3))
-	commit := source.beginTransaction("first", orders(1, 3))
-	const every = 20 * time.Millisecond
-	defer source.whenAwaited(func() {
-		time.Sleep(5 * every)
-		commit()
-	})()
-	o, enough := options(source, target), errors.New("enough")
-	o.Wait = time.Minute
-	r, err := compare.Follow(t.Context(), o, every, func(*compare.Report) error { return enough })
-	if !errors.Is(err, enough) || r.Partitions[0].To != 3 {
-		t.Fatalf("got %+v and %v, want a round up to offset 3", r, err)
-	}
-	wantLimits(t, r)
+	bubble(t, func(t *testing.T) {
+		source, target := start(t, 1).write(orders(0, 1)), start(t, 1).write(orders(0, 3))
+		commit := source.beginTransaction("first", orders(1, 3))
+		const every = 20 * time.Millisecond
+		defer source.whenAwaited(func() {
+			time.Sleep(5 * every)
+			commit()
+		})()
+		o, enough := options(source, target), errors.New("enough")
+		o.Wait = time.Minute
+		r, err := compare.Follow(t.Context(), o, every, func(*compare.Report) error { return enough })
+		if !errors.Is(err, enough) || r.Partitions[0].To != 3 {
+			t.Fatalf("got %+v and %v, want a round up to offset 3", r, err)
+		}
+		wantLimits(t, r)
+	})
 }
 
 func TestAnInterruptDuringTheWaitForATransactionIsNotProven(t *testing.T) {
-	t.Parallel()
-	source := start(t, 1).write(orders(0, 1))
-	source.beginTransaction("open", orders(1, 3))
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	defer source.whenAwaited(cancel)()
-	o := options(source, start(t, 1).write(orders(0, 1)))
-	o.Wait = time.Minute
-	r, err := compare.Run(ctx, o)
-	if r == nil || !errors.Is(err, compare.ErrNotProven) {
-		t.Fatalf("got %+v and %v, want a report that is not proven", r, err)
-	}
-	wantLimits(t, r, compare.Limit{Kind: compare.LimitHidden, Count: 2})
+	bubble(t, func(t *testing.T) {
+		source := start(t, 1).write(orders(0, 1))
+		source.beginTransaction("open", orders(1, 3))
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		defer source.whenAwaited(cancel)()
+		o := options(source, start(t, 1).write(orders(0, 1)))
+		o.Wait = time.Minute
+		r, err := compare.Run(ctx, o)
+		if r == nil || !errors.Is(err, compare.ErrNotProven) {
+			t.Fatalf("got %+v and %v, want a report that is not proven", r, err)
+		}
+		wantLimits(t, r, compare.Limit{Kind: compare.LimitHidden, Count: 2})
+	})
 }
 
 func TestExtraRecordsAreAnotherWritersOnlyIfTheyCannotBeCopies(t *testing.T) {
@@ -162,8 +162,7 @@ func TestExtraRecordsAreAnotherWritersOnlyIfTheyCannotBeCopies(t *testing.T) {
 		"another writer, or a replay":  {target: slices.Concat(orders(0, 20), strangers), expired: 10, want: deleted + "; 3 target records are another producer's, or copies of deleted records"},
 		"another writer, in any order": {target: slices.Concat(strangers, orders(0, 20)), ignore: compare.IgnorePartition, want: "compared in any partition and order; another producer wrote 3 target records"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		inBubble(t, name, func(t *testing.T) {
 			source := start(t, 1).write(orders(0, 20))
 			source.expire(tt.expired)
 			o := options(source, start(t, 1).write(tt.target))
@@ -224,8 +223,7 @@ func TestARecreatedTopicIsNoticedWithoutTopicIDs(t *testing.T) {
 		}},
 	} {
 		for _, keepTimestamp := range slices.Compact([]bool{true, tt.needsTimestamp}) {
-			t.Run(fmt.Sprint(name, ", timestamp ", keepTimestamp), func(t *testing.T) {
-				t.Parallel()
+			inBubble(t, fmt.Sprint(name, ", timestamp ", keepTimestamp), func(t *testing.T) {
 				source, target := start(t, 1).write(orders(0, 100)), start(t, 1).write(orders(0, 100))
 				o := withoutTopicIDs(source, target)
 				o.Checkpoint = filepath.Join(t.TempDir(), "progress.json")
@@ -247,39 +245,41 @@ func TestARecreatedTopicIsNoticedWithoutTopicIDs(t *testing.T) {
 }
 
 func TestFollowNoticesARecreatedTopicWithoutTopicIDs(t *testing.T) {
-	t.Parallel()
-	source, target := start(t, 1).write(orders(0, 100)), start(t, 1).write(orders(0, 100))
-	proven := 0
-	r, err := compare.Follow(t.Context(), withoutTopicIDs(source, target), 100*time.Millisecond, func(r *compare.Report) error {
-		if r.Outcome != compare.Proven {
+	bubble(t, func(t *testing.T) {
+		source, target := start(t, 1).write(orders(0, 100)), start(t, 1).write(orders(0, 100))
+		proven := 0
+		r, err := compare.Follow(t.Context(), withoutTopicIDs(source, target), 100*time.Millisecond, func(r *compare.Report) error {
+			if r.Outcome != compare.Proven {
+				return nil
+			}
+			wantLimits(t, r) // an earlier round is not an earlier run
+			if proven++; proven == 2 {
+				source.refill(orders(1000, 1200))
+				target.write(orders(1100, 1200))
+			} else if proven > 2 {
+				return errors.New("a recreated topic is proven")
+			}
 			return nil
+		})
+		if !errors.Is(err, compare.ErrInvalid) || r == nil || r.Outcome != compare.NotProven {
+			t.Errorf("got %+v and %v, want an end that is not proven", r, err)
 		}
-		wantLimits(t, r) // an earlier round is not an earlier run
-		if proven++; proven == 2 {
-			source.refill(orders(1000, 1200))
-			target.write(orders(1100, 1200))
-		} else if proven > 2 {
-			return errors.New("a recreated topic is proven")
-		}
-		return nil
 	})
-	if !errors.Is(err, compare.ErrInvalid) || r == nil || r.Outcome != compare.NotProven {
-		t.Errorf("got %+v and %v, want an end that is not proven", r, err)
-	}
 }
 
 func TestAResumedRunSaysWhatItTakesOnTrust(t *testing.T) {
-	t.Parallel()
-	source, target := start(t, 1).write(orders(0, 100)), start(t, 1).write(orders(0, 100))
-	o := withoutTopicIDs(source, target)
-	o.Checkpoint, o.Ignore = filepath.Join(t.TempDir(), "progress.json"), compare.IgnoreTimestamp
-	ignored := compare.Limit{Kind: compare.LimitIgnored, Detail: "timestamp"}
-	wantLimits(t, run(t, o, compare.Proven), ignored)
-	source.write(orders(100, 110))
-	target.write(orders(100, 110))
-	wantLimits(t, run(t, o, compare.Proven), ignored, compare.Limit{Kind: compare.LimitResumed, Count: 100})
-	target.expire(110)
-	wantLimits(t, run(t, o, compare.Proven), ignored, compare.Limit{Kind: compare.LimitResumed, Count: 110}, compare.Limit{Kind: compare.LimitUnchecked})
-	source.expire(110)
-	wantLimits(t, run(t, o, compare.Proven), ignored, compare.Limit{Kind: compare.LimitResumed, Count: 110})
+	bubble(t, func(t *testing.T) {
+		source, target := start(t, 1).write(orders(0, 100)), start(t, 1).write(orders(0, 100))
+		o := withoutTopicIDs(source, target)
+		o.Checkpoint, o.Ignore = filepath.Join(t.TempDir(), "progress.json"), compare.IgnoreTimestamp
+		ignored := compare.Limit{Kind: compare.LimitIgnored, Detail: "timestamp"}
+		wantLimits(t, run(t, o, compare.Proven), ignored)
+		source.write(orders(100, 110))
+		target.write(orders(100, 110))
+		wantLimits(t, run(t, o, compare.Proven), ignored, compare.Limit{Kind: compare.LimitResumed, Count: 100})
+		target.expire(110)
+		wantLimits(t, run(t, o, compare.Proven), ignored, compare.Limit{Kind: compare.LimitResumed, Count: 110}, compare.Limit{Kind: compare.LimitUnchecked})
+		source.expire(110)
+		wantLimits(t, run(t, o, compare.Proven), ignored, compare.Limit{Kind: compare.LimitResumed, Count: 110})
+	})
 }

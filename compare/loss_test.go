@@ -74,7 +74,7 @@ func TestRunTellsLossFromLagOnACleanedTopicWithFewKeys(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				compacted := func(text string) *cluster {
-					c := startInBubble(t, 1)
+					c := start(t, 1)
 					check(t, c.broker.DeleteTopic("orders"))
 					check(t, c.broker.CreateTopic("orders", 1, map[string]string{"cleanup.policy": "compact"}))
 					return c.write(updates(history + " " + text))
@@ -96,12 +96,11 @@ func TestRunTellsLossFromLagOnACleanedTopicWithFewKeys(t *testing.T) {
 }
 
 func TestRunTakesAReloadAfterTheStoredOffsetForLag(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble(t, func(t *testing.T) {
 		first, table := updates("first=1@0"), changed(orders(10, 110), func(_ int, r *kgo.Record) { r.Key = r.Value })
-		source := retaining(t, "cleanup.policy=compact").write(first, table, updates("new=1@5"), table).write(updates("last=1@400"))
+		source := start(t, 1, "cleanup.policy=compact").write(first, table, updates("new=1@5"), table).write(updates("last=1@400"))
 		source.broker.Compact()
-		o := options(source, retaining(t, "cleanup.policy=compact").write(first, table))
+		o := options(source, start(t, 1, "cleanup.policy=compact").write(first, table))
 		check(t, o.SetStoredOffsets(map[string]int64{"orders": 100}))
 		run(t, o, compare.NotProven)
 		check(t, o.SetStoredOffsets(map[string]int64{"orders": 201}))
@@ -113,7 +112,7 @@ func TestRunTellsALostTombstoneFromAnotherProducersValue(t *testing.T) {
 	t.Parallel()
 	for copied, want := range map[string]compare.Outcome{"a=1@1 b=1@4": compare.Failed, "a=1@1 a=@2 a=other@3 b=1@4": compare.NotProven} {
 		inBubble(t, copied, func(t *testing.T) {
-			o := options(retaining(t, compacted).write(updates("a=1@1 a=@2 b=1@4")), retaining(t, compacted).write(updates(copied)))
+			o := options(start(t, 1, compacted).write(updates("a=1@1 a=@2 b=1@4")), start(t, 1, compacted).write(updates(copied)))
 			o.OtherWriters = true
 			run(t, o, want)
 		})
@@ -132,8 +131,7 @@ func TestRunTellsALostLatestValueFromAnAlteredOne(t *testing.T) {
 		{name: "a changed value", source: "a=1@1 a=2@2", target: "a=1@1 a=x@2", altered: 1},
 		{name: "a later value", source: "a=1@1", target: "a=1@1 a=x@2", altered: 1},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			t.Parallel()
+		inBubble(t, tt.name, func(t *testing.T) {
 			const later = " b=1@10 c=1@11 d=1@12"
 			o := options(start(t, 1, "cleanup.policy=compact").write(updates(tt.source+later)), start(t, 1, "cleanup.policy=compact").write(updates(tt.target+later)))
 			o.Ignore = tt.ignore
@@ -145,25 +143,27 @@ func TestRunTellsALostLatestValueFromAnAlteredOne(t *testing.T) {
 }
 
 func TestSinceHidesOnlyThePurgedTombstonesOfEarlierValues(t *testing.T) {
-	t.Parallel()
-	source := start(t, 1, "cleanup.policy=compact").write(updates("a=1@1 b=1@10 c=1@30"))
-	o := options(source, start(t, 1, "cleanup.policy=compact").write(updates("a=1@1 b=1@10 deleted=1@20 c=1@30")))
-	o.Since = at(5)
-	if reason := run(t, o, compare.NotProven).Partitions[0].Reason; !strings.Contains(reason, "a tombstone may be lost") {
-		t.Errorf("got the reason %q, want it to name the tombstone", reason)
-	}
-	o.Since = at(25)
-	run(t, o, compare.Proven)
+	bubble(t, func(t *testing.T) {
+		source := start(t, 1, "cleanup.policy=compact").write(updates("a=1@1 b=1@10 c=1@30"))
+		o := options(source, start(t, 1, "cleanup.policy=compact").write(updates("a=1@1 b=1@10 deleted=1@20 c=1@30")))
+		o.Since = at(5)
+		if reason := run(t, o, compare.NotProven).Partitions[0].Reason; !strings.Contains(reason, "a tombstone may be lost") {
+			t.Errorf("got the reason %q, want it to name the tombstone", reason)
+		}
+		o.Since = at(25)
+		run(t, o, compare.Proven)
+	})
 }
 
 func TestRunIgnoresTheStoredOffsetIfOnlyTheTargetIsCompacted(t *testing.T) {
-	t.Parallel()
-	equal := slices.Repeat(updates("a=1@1"), 20)
-	target := start(t, 1, "cleanup.policy=compact").write(updates("first=1@0")).write(equal[:10]).write(equal[10:])
-	target.broker.Compact()
-	o := options(start(t, 1).write(equal), target)
-	check(t, o.SetStoredOffsets(map[string]int64{"orders": 19}))
-	run(t, o, compare.NotProven)
+	bubble(t, func(t *testing.T) {
+		equal := slices.Repeat(updates("a=1@1"), 20)
+		target := start(t, 1, "cleanup.policy=compact").write(updates("first=1@0")).write(equal[:10]).write(equal[10:])
+		target.broker.Compact()
+		o := options(start(t, 1).write(equal), target)
+		check(t, o.SetStoredOffsets(map[string]int64{"orders": 19}))
+		run(t, o, compare.NotProven)
+	})
 }
 
 func TestRunCallsARecordLostIfTheStoredOffsetHasPassedIt(t *testing.T) {
@@ -230,9 +230,8 @@ func TestRunIgnoresTheStoredOffsetWhileATransactionHidesCopies(t *testing.T) {
 }
 
 func TestRunIgnoresTheStoredOffsetOfAnotherCopy(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		source, target := startInBubble(t, 1), startInBubble(t, 1).write(orders(0, 19))
+	bubble(t, func(t *testing.T) {
+		source, target := start(t, 1), start(t, 1).write(orders(0, 19))
 		check(t, source.broker.CreateTopic("sales", 1, nil))
 		for _, r := range orders(0, 20) {
 			r.Topic = "sales"
@@ -246,10 +245,9 @@ func TestRunIgnoresTheStoredOffsetOfAnotherCopy(t *testing.T) {
 }
 
 func TestRunFindsALongLossAtTheEndAndResumesAfterARewind(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble(t, func(t *testing.T) {
 		const partitions, n = 512, 5000 // so many partitions leave each a window below n
-		source, target := startInBubble(t, partitions), startInBubble(t, partitions).write(orders(0, 10))
+		source, target := start(t, partitions), start(t, partitions).write(orders(0, 10))
 		for from := 0; from < n; from += 500 {
 			source.write(orders(from, from+500))
 		}

@@ -31,8 +31,7 @@ func TestIgnoredHeadersAndEqualJSONHideNothingElse(t *testing.T) {
 	bad := slices.Clone(good)
 	bad[24].Value, bad[25].Headers = []byte(`{"ok":true,"id":7,"id":24}`), bad[25].Headers[:1]
 	for method, settings := range map[compare.Method][]string{compare.InOrder: nil, compare.AnyPartition: nil, compare.LatestValue: {"cleanup.policy=compact"}} {
-		t.Run(string(method), func(t *testing.T) {
-			t.Parallel()
+		inBubble(t, string(method), func(t *testing.T) {
 			o := options(start(t, 1, settings...).write(source), start(t, 1, settings...).write(good))
 			o.IgnoredHeaders, o.EqualJSON = []string{"via", "ID", "via"}, true
 			if method == compare.AnyPartition {
@@ -50,17 +49,18 @@ func TestIgnoredHeadersAndEqualJSONHideNothingElse(t *testing.T) {
 }
 
 func TestACheckpointIsBoundToIgnoredHeadersAndEqualJSON(t *testing.T) {
-	t.Parallel()
-	o := options(start(t, 1).write(orders(0, 10)), start(t, 1).write(orders(0, 10)))
-	o.IgnoredHeaders, o.EqualJSON, o.Checkpoint = []string{"a", "b"}, true, filepath.Join(t.TempDir(), "progress.json")
-	run(t, o, compare.Proven)
-	fewer, exact := o, o
-	fewer.IgnoredHeaders, exact.EqualJSON = []string{"a"}, false
-	for _, stricter := range []compare.Options{fewer, exact} {
-		if _, err := compare.Run(t.Context(), stricter); !errors.Is(err, compare.ErrInvalid) {
-			t.Errorf("the error is %v, want %v", err, compare.ErrInvalid)
+	bubble(t, func(t *testing.T) {
+		o := options(start(t, 1).write(orders(0, 10)), start(t, 1).write(orders(0, 10)))
+		o.IgnoredHeaders, o.EqualJSON, o.Checkpoint = []string{"a", "b"}, true, filepath.Join(t.TempDir(), "progress.json")
+		run(t, o, compare.Proven)
+		fewer, exact := o, o
+		fewer.IgnoredHeaders, exact.EqualJSON = []string{"a"}, false
+		for _, stricter := range []compare.Options{fewer, exact} {
+			if _, err := compare.Run(t.Context(), stricter); !errors.Is(err, compare.ErrInvalid) {
+				t.Errorf("the error is %v, want %v", err, compare.ErrInvalid)
+			}
 		}
-	}
-	o.IgnoredHeaders = []string{"b", "a"}
-	run(t, o, compare.Proven)
+		o.IgnoredHeaders = []string{"b", "a"}
+		run(t, o, compare.Proven)
+	})
 }

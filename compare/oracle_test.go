@@ -3,7 +3,6 @@ package compare_test
 import (
 	"fmt"
 	"math/rand/v2"
-	"sync"
 	"testing"
 	"time"
 
@@ -18,13 +17,9 @@ const histories = 200
 
 func TestTheVerdictAgreesWithTheOracle(t *testing.T) {
 	t.Parallel()
-	var all sync.WaitGroup // the subtests mostly wait, so all run at once
 	for i, setup := range simcopy.Setups() {
-		all.Go(func() {
-			t.Run(fmt.Sprintf("%+v", setup), func(t *testing.T) { checkVerdicts(t, setup, rand.New(rand.NewPCG(1, uint64(i)))) })
-		})
+		inBubble(t, fmt.Sprintf("%+v", setup), func(t *testing.T) { checkVerdicts(t, setup, rand.New(rand.NewPCG(1, uint64(i)))) })
 	}
-	all.Wait()
 }
 
 func checkVerdicts(t *testing.T, setup simcopy.Setup, random *rand.Rand) {

@@ -8,27 +8,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kfake"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/compare"
-	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 )
-
-// startInBubble is like start, for a test whose clock advances only while every goroutine waits.
-func startInBubble(t *testing.T, partitions int32, more ...kfake.Opt) *cluster {
-	t.Helper()
-	network := new(kfake.VirtualNetwork)
-	broker, err := fakekafka.NewCluster(append(more, kfake.NumBrokers(1), kfake.ListenFn(network.Listen), kfake.SeedTopics(partitions, "orders"))...)
-	check(t, err)
-	t.Cleanup(broker.Close)
-	c := &cluster{t: t, broker: broker, options: []kgo.Opt{kgo.SeedBrokers(broker.ListenAddrs()...), kgo.Dialer(network.DialContext)}}
-	c.client, err = kgo.NewClient(append([]kgo.Opt{kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DisableClientMetrics()}, c.options...)...)
-	check(t, err)
-	t.Cleanup(c.client.Close)
-	return c
-}
 
 // countRequests returns a function that counts the requests since then, except those for records
 // and for offsets by timestamp.
@@ -57,7 +40,7 @@ func TestRunAsksEachClusterOnlyOnce(t *testing.T) {
 	t.Parallel()
 	for _, ignore := range []compare.Ignore{0, compare.IgnorePartition} {
 		synctest.Test(t, func(t *testing.T) {
-			source, target := startInBubble(t, 12).write(spread(orders(0, 120), 12)), startInBubble(t, 12).write(spread(orders(0, 120), 12))
+			source, target := start(t, 12).write(spread(orders(0, 120), 12)), start(t, 12).write(spread(orders(0, 120), 12))
 			synctest.Wait()
 			counters := map[string]func() map[string]int{"source": source.countRequests(), "target": target.countRequests()}
 			o, began := options(source, target), time.Now()
@@ -80,9 +63,8 @@ func TestRunAsksEachClusterOnlyOnce(t *testing.T) {
 }
 
 func TestRunNamesTheClusterThatDoesNotAnswer(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		source, target := startInBubble(t, 1), startInBubble(t, 1)
+	bubble(t, func(t *testing.T) {
+		source, target := start(t, 1), start(t, 1)
 		target.broker.Close()
 		r, err := compare.Run(t.Context(), options(source, target))
 		if failed, ok := errors.AsType[*compare.ClusterError](err); r != nil || !ok || failed.Side != "target" {
@@ -92,9 +74,8 @@ func TestRunNamesTheClusterThatDoesNotAnswer(t *testing.T) {
 }
 
 func TestRunDoesNotFinishAMeasurementThatItNoLongerNeeds(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		source, target := startInBubble(t, 1).write(orders(0, 10)), startInBubble(t, 1).write(orders(0, 10))
+	bubble(t, func(t *testing.T) {
+		source, target := start(t, 1).write(orders(0, 10)), start(t, 1).write(orders(0, 10))
 		began, measured := time.Now(), false
 		answersAt := map[kmsg.Key]time.Time{kmsg.Fetch: began.Add(2 * time.Second), kmsg.ListOffsets: began.Add(9 * time.Second)}
 		for key, at := range answersAt {

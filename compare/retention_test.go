@@ -12,7 +12,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -31,21 +30,6 @@ const (
 
 var retentionSeeds = flag.Int("retention.seeds", 4, "how many healthy mirrors to generate for each method")
 
-// retaining starts a cluster in a bubble. Its topic has the settings, and deletes only what the test expires.
-func retaining(t *testing.T, settings ...string) *cluster {
-	t.Helper()
-	c := startInBubble(t, 1)
-	c.admin = kadm.NewClient(c.client)
-	configs := map[string]string{}
-	for _, s := range settings {
-		key, value, _ := strings.Cut(s, "=")
-		configs[key] = value
-	}
-	check(t, c.broker.DeleteTopic("orders"))
-	check(t, c.broker.CreateTopic("orders", 1, configs))
-	return c
-}
-
 // aged returns 100 records with different keys. The first 50 are two days old, and the others an hour.
 func aged() []kgo.Record {
 	return changed(orders(0, 100), func(i int, r *kgo.Record) {
@@ -54,14 +38,6 @@ func aged() []kgo.Record {
 			age = 48 * time.Hour
 		}
 		r.Key, r.Timestamp = fmt.Append(nil, i), time.Now().Add(time.Duration(i)*time.Millisecond-age)
-	})
-}
-
-func inBubble(t *testing.T, name string, test func(*testing.T)) {
-	t.Helper()
-	t.Run(name, func(t *testing.T) {
-		t.Parallel()
-		synctest.Test(t, test)
 	})
 }
 
@@ -136,15 +112,15 @@ func TestFirstRecordsNeedNoCopyIfTheTargetCanHaveDeletedThem(t *testing.T) {
 	} {
 		for method, m := range everyMethod {
 			inBubble(t, name+", "+string(method), func(t *testing.T) {
-				side := func(settings []string, log []kgo.Record, start int64) *cluster {
+				side := func(settings []string, log []kgo.Record, first int64) *cluster {
 					if settings == nil {
 						settings = []string{oneDay}
 					}
 					if method == compare.LatestValue {
 						settings = append(slices.Clone(settings), compacted)
 					}
-					c := retaining(t, settings...).write(log)
-					c.expire(start)
+					c := start(t, 1, settings...).write(log)
+					c.expire(first)
 					return c
 				}
 				log := aged()
@@ -180,12 +156,12 @@ func TestRetentionBytesExcusesNothingOnASmallTarget(t *testing.T) {
 	t.Parallel()
 	for limit, want := range map[string]compare.Outcome{"50000": compare.Proven, "1000000": compare.NotProven} {
 		inBubble(t, limit, func(t *testing.T) {
-			log, target := recent(0, 4000), retaining(t, "retention.bytes="+limit)
+			log, target := recent(0, 4000), start(t, 1, "retention.bytes="+limit)
 			for batch := range slices.Chunk(log, 200) {
 				target.write(batch)
 			}
 			target.expire(30)
-			p := run(t, options(retaining(t).write(log), target), want).Partitions[0]
+			p := run(t, options(start(t, 1).write(log), target), want).Partitions[0]
 			if want == compare.NotProven && !strings.Contains(p.Reason, "far below its retention.bytes") {
 				t.Errorf("the reason %q does not name the setting", p.Reason)
 			}
@@ -194,12 +170,11 @@ func TestRetentionBytesExcusesNothingOnASmallTarget(t *testing.T) {
 }
 
 func TestUnknownSettingsExcuseNoRecord(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble(t, func(t *testing.T) {
 		log := aged()
-		target := retaining(t, oneDay).write(log).denySettings()
+		target := start(t, 1, oneDay).write(log).denySettings()
 		target.expire(30)
-		run(t, options(retaining(t, oneDay).write(log), target), compare.NotProven)
+		run(t, options(start(t, 1, oneDay).write(log), target), compare.NotProven)
 	})
 }
 
@@ -235,14 +210,14 @@ func TestRecordsThatExpireDuringARunDoNotSpoilIt(t *testing.T) {
 					settings = append(settings, compacted)
 				}
 				log := aged()
-				source := retaining(t, settings...).write(log)
+				source := start(t, 1, settings...).write(log)
 				if tt.damage != nil {
 					log = tt.damage(log)
 				}
 				if tt.targetKeeps != "" {
 					settings[0] = tt.targetKeeps
 				}
-				target := retaining(t, settings...).write(log)
+				target := start(t, 1, settings...).write(log)
 				source.expireAtFetch(tt.source)
 				target.expireAtFetch(tt.target)
 				o := options(source, target)
@@ -259,11 +234,10 @@ func TestRecordsThatExpireDuringARunDoNotSpoilIt(t *testing.T) {
 }
 
 func TestARecordThatAgesDuringARunNeedsNoCopy(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble(t, func(t *testing.T) {
 		log := aged()[50:]
 		const justOverAnHour = "retention.ms=3600500"
-		source, target := retaining(t, justOverAnHour).write(log), retaining(t, justOverAnHour).write(log)
+		source, target := start(t, 1, justOverAnHour).write(log), start(t, 1, justOverAnHour).write(log)
 		late := changed(orders(100, 110), func(_ int, r *kgo.Record) { r.Timestamp = time.Now() })
 		source.write(late).expireAtFetch(20)
 		target.write(late).expireAtFetch(40)
@@ -276,8 +250,8 @@ func TestOnlyAnOldKeyMayHaveExpiredOnTheSource(t *testing.T) {
 	for _, targetStart := range []int64{0, 30} {
 		inBubble(t, fmt.Sprint("the target begins at ", targetStart), func(t *testing.T) {
 			log := aged()
-			source := retaining(t, oneDay, compacted).write(without(70, 71)(log)) // its tombstone is purged
-			target := retaining(t, oneDay, compacted).write(log)
+			source := start(t, 1, oneDay, compacted).write(without(70, 71)(log)) // its tombstone is purged
+			target := start(t, 1, oneDay, compacted).write(log)
 			source.expire(10)
 			target.expire(targetStart)
 			if p := run(t, options(source, target), compare.NotProven).Partitions[0]; !strings.Contains(p.Reason, "tombstone may be lost") {
@@ -288,10 +262,9 @@ func TestOnlyAnOldKeyMayHaveExpiredOnTheSource(t *testing.T) {
 }
 
 func TestFollowOutlastsTheRetention(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble(t, func(t *testing.T) {
 		const threeRounds = "retention.ms=25000"
-		source, target := retaining(t, threeRounds), retaining(t, threeRounds)
+		source, target := start(t, 1, threeRounds), start(t, 1, threeRounds)
 		rounds, enough := 0, errors.New("enough")
 		next := func() {
 			log := changed(orders(10*rounds, 10*rounds+10), func(_ int, r *kgo.Record) { r.Timestamp = time.Now() })
@@ -336,7 +309,7 @@ func TestRecordsWithinARetentionThatAreDeletedBetweenRunsAreNotExcused(t *testin
 				return changed(orders(from, to), func(_ int, r *kgo.Record) { r.Timestamp = time.Now() })
 			}
 			log := now(0, 10)
-			source, target := retaining(t, tt.source...).write(log), retaining(t, tt.target...)
+			source, target := start(t, 1, tt.source...).write(log), start(t, 1, tt.target...)
 			o := options(source, target)
 			o.Checkpoint = filepath.Join(t.TempDir(), "progress.json")
 			if tt.copierIsDead {
@@ -360,15 +333,16 @@ func TestRecordsWithinARetentionThatAreDeletedBetweenRunsAreNotExcused(t *testin
 }
 
 func TestAnExpiredTransactionMarkerDoesNotSpoilAResumedRun(t *testing.T) {
-	t.Parallel()
-	source, target := start(t, 1), start(t, 1).write(orders(0, 10))
-	source.begin(orders(0, 10))()
-	o := options(source, target)
-	o.Checkpoint = filepath.Join(t.TempDir(), "progress.json")
-	run(t, o, compare.Proven)
-	source.write(orders(10, 20)).expire(11)
-	target.write(orders(10, 20))
-	run(t, o, compare.Proven)
+	bubble(t, func(t *testing.T) {
+		source, target := start(t, 1), start(t, 1).write(orders(0, 10))
+		source.begin(orders(0, 10))()
+		o := options(source, target)
+		o.Checkpoint = filepath.Join(t.TempDir(), "progress.json")
+		run(t, o, compare.Proven)
+		source.write(orders(10, 20)).expire(11)
+		target.write(orders(10, 20))
+		run(t, o, compare.Proven)
+	})
 }
 
 // asReleased removes the fields that released versions did not save from a checkpoint.
@@ -382,10 +356,9 @@ func asReleased(t *testing.T, path string) []byte {
 }
 
 func TestRecordsThatAReleasedVersionHasLeftOutAreCounted(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble(t, func(t *testing.T) {
 		log := aged()
-		source, target := retaining(t, oneDay).write(log), retaining(t, oneDay).write(log)
+		source, target := start(t, 1, oneDay).write(log), start(t, 1, oneDay).write(log)
 		target.expire(30)
 		o := resumable(t, source, target)
 		run(t, o, compare.Proven)
@@ -398,10 +371,9 @@ func TestRecordsThatAReleasedVersionHasLeftOutAreCounted(t *testing.T) {
 
 // Released versions saved such a checkpoint for a healthy mirror.
 func TestACheckpointWithUnprovableOldRecordsRecovers(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble(t, func(t *testing.T) {
 		log := aged()
-		source, target := retaining(t, oneDay).write(log), retaining(t, forEver).write(log)
+		source, target := start(t, 1, oneDay).write(log), start(t, 1, forEver).write(log)
 		target.expire(30)
 		o := options(source, target)
 		o.Checkpoint = filepath.Join(t.TempDir(), "progress.json")
@@ -422,7 +394,7 @@ func TestOldRecordsAfterANewTransactionMarkerNeedNoCopy(t *testing.T) {
 	for _, sourceStart := range []int64{0, 10} {
 		inBubble(t, fmt.Sprint("the source begins at ", sourceStart), func(t *testing.T) {
 			log := aged()
-			source, target := retaining(t, oneDay), retaining(t, oneDay).write(log)
+			source, target := start(t, 1, oneDay), start(t, 1, oneDay).write(log)
 			producer, err := kgo.NewClient(append([]kgo.Opt{kgo.TransactionalID("writer"), kgo.DisableClientMetrics()}, source.options...)...)
 			check(t, err)
 			defer producer.Close()
@@ -455,9 +427,9 @@ func TestATargetWithItsOwnTimestampsDeletesByTheTimeOfCopying(t *testing.T) {
 	} {
 		inBubble(t, name, func(t *testing.T) {
 			log := aged()
-			target := retaining(t, oneDay, "message.timestamp.type=LogAppendTime").write(tt.copier(log))
+			target := start(t, 1, oneDay, "message.timestamp.type=LogAppendTime").write(tt.copier(log))
 			target.expire(tt.start)
-			run(t, options(retaining(t, oneDay).write(log), target), tt.want)
+			run(t, options(start(t, 1, oneDay).write(log), target), tt.want)
 		})
 	}
 }
@@ -498,7 +470,7 @@ func TestAHealthyMirrorIsProvenWhileRetentionDeletesSegments(t *testing.T) {
 					if method == compare.LatestValue {
 						settings = append(settings, compacted)
 					}
-					c, random := retaining(t, settings...), rand.New(rand.NewPCG(seed, n))
+					c, random := start(t, 1, settings...), rand.New(rand.NewPCG(seed, n))
 					for batch := range slices.Chunk(log, 40) {
 						c.write(batch)
 					}

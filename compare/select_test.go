@@ -21,53 +21,60 @@ import (
 
 type topics = map[string]string
 
-func withTopics(t *testing.T, names ...string) *cluster {
+// onLoopback starts a cluster outside a bubble, for a test with a worker.
+func onLoopback(t *testing.T) *cluster {
 	t.Helper()
-	c := start(t, 1)
-	created, err := c.admin.CreateTopics(t.Context(), 1, 1, nil, names...)
-	check(t, errors.Join(err, created.Error()))
+	return startBroker(t, nil).create(1)
+}
+
+func (c *cluster) withTopics(names ...string) *cluster {
+	c.t.Helper()
+	for _, name := range names {
+		check(c.t, c.broker.CreateTopic(name, 1, nil))
+	}
 	return c
 }
 
 func TestSelectByPattern(t *testing.T) {
-	t.Parallel()
-	source, target := withTopics(t, "orders-eu", "payments", "mm2-offsets.eu.internal"), start(t, 1)
-	for name, c := range map[string]struct {
-		named     topics
-		selection compare.Selection
-		want      topics
-		refusal   string
-	}{
-		"whole names only":       {selection: compare.Selection{Pattern: "orders|pay"}, want: topics{"orders": "orders"}},
-		"no internal topic":      {selection: compare.Selection{Pattern: "mm2.*|payments"}, want: topics{"payments": "payments"}},
-		"a given name is kept":   {named: topics{"orders": "dr"}, selection: compare.Selection{Pattern: "orders.*", Prefix: "eu."}, want: topics{"orders": "dr", "orders-eu": "eu.orders-eu"}},
-		"an empty name is set":   {named: topics{"orders": ""}, selection: compare.Selection{Prefix: "eu."}, want: topics{"orders": "eu.orders"}},
-		"a lookahead":            {selection: compare.Selection{Pattern: "(?!orders-).*"}, want: topics{"orders": "orders", "payments": "payments"}},
-		"exclusions":             {selection: compare.Selection{Pattern: ".*", Exclude: `orders-\w{1,2},payments,order`}, want: topics{"orders": "orders"}},
-		"a named topic is kept":  {named: topics{"payments": ""}, selection: compare.Selection{Pattern: "orders|payments", Exclude: "pay.*"}, want: topics{"orders": "orders", "payments": "payments"}},
-		"all are excluded":       {selection: compare.Selection{Pattern: ".*", Exclude: ".*"}, refusal: "not excluded"},
-		"invalid exclusion":      {selection: compare.Selection{Pattern: ".*", Exclude: "a("}, refusal: "excluded topics is invalid"},
-		"two lookaheads":         {selection: compare.Selection{Pattern: "(?!a)(?!b).*"}, refusal: "topic pattern is invalid"},
-		"no match":               {named: topics{"orders": ""}, selection: compare.Selection{Pattern: "order"}, refusal: "matches no whole topic name"},
-		"invalid pattern":        {selection: compare.Selection{Pattern: "a)|(b"}, refusal: "`a)|(b`"},
-		"invalid prefix":         {selection: compare.Selection{Prefix: "eu/"}, refusal: `"eu/"`},
-		"prefix and a connector": {selection: compare.Selection{Prefix: "eu.", Connector: &compare.Connector{}}, refusal: "cannot be combined"},
-		"zero connector":         {selection: compare.Selection{Connector: &compare.Connector{}}, refusal: "ReadConnector"},
-	} {
-		o := compare.Options{Source: source.options, Target: target.options, Topics: maps.Clone(c.named)}
-		_, err := o.Select(t.Context(), c.selection)
-		switch {
-		case c.refusal == "" && (err != nil || !maps.Equal(o.Topics, c.want)):
-			t.Errorf("%s: got %v and %v, want %v", name, o.Topics, err, c.want)
-		case c.refusal != "" && (!errors.Is(err, compare.ErrInvalid) || !strings.Contains(err.Error(), c.refusal) || !maps.Equal(o.Topics, c.named)):
-			t.Errorf("%s: got %v and %v, want unchanged topics and ErrInvalid with %q", name, o.Topics, err, c.refusal)
+	bubble(t, func(t *testing.T) {
+		source, target := start(t, 1).withTopics("orders-eu", "payments", "mm2-offsets.eu.internal"), start(t, 1)
+		for name, c := range map[string]struct {
+			named     topics
+			selection compare.Selection
+			want      topics
+			refusal   string
+		}{
+			"whole names only":       {selection: compare.Selection{Pattern: "orders|pay"}, want: topics{"orders": "orders"}},
+			"no internal topic":      {selection: compare.Selection{Pattern: "mm2.*|payments"}, want: topics{"payments": "payments"}},
+			"a given name is kept":   {named: topics{"orders": "dr"}, selection: compare.Selection{Pattern: "orders.*", Prefix: "eu."}, want: topics{"orders": "dr", "orders-eu": "eu.orders-eu"}},
+			"an empty name is set":   {named: topics{"orders": ""}, selection: compare.Selection{Prefix: "eu."}, want: topics{"orders": "eu.orders"}},
+			"a lookahead":            {selection: compare.Selection{Pattern: "(?!orders-).*"}, want: topics{"orders": "orders", "payments": "payments"}},
+			"exclusions":             {selection: compare.Selection{Pattern: ".*", Exclude: `orders-\w{1,2},payments,order`}, want: topics{"orders": "orders"}},
+			"a named topic is kept":  {named: topics{"payments": ""}, selection: compare.Selection{Pattern: "orders|payments", Exclude: "pay.*"}, want: topics{"orders": "orders", "payments": "payments"}},
+			"all are excluded":       {selection: compare.Selection{Pattern: ".*", Exclude: ".*"}, refusal: "not excluded"},
+			"invalid exclusion":      {selection: compare.Selection{Pattern: ".*", Exclude: "a("}, refusal: "excluded topics is invalid"},
+			"two lookaheads":         {selection: compare.Selection{Pattern: "(?!a)(?!b).*"}, refusal: "topic pattern is invalid"},
+			"no match":               {named: topics{"orders": ""}, selection: compare.Selection{Pattern: "order"}, refusal: "matches no whole topic name"},
+			"invalid pattern":        {selection: compare.Selection{Pattern: "a)|(b"}, refusal: "`a)|(b`"},
+			"invalid prefix":         {selection: compare.Selection{Prefix: "eu/"}, refusal: `"eu/"`},
+			"prefix and a connector": {selection: compare.Selection{Prefix: "eu.", Connector: &compare.Connector{}}, refusal: "cannot be combined"},
+			"zero connector":         {selection: compare.Selection{Connector: &compare.Connector{}}, refusal: "ReadConnector"},
+		} {
+			o := compare.Options{Source: source.options, Target: target.options, Topics: maps.Clone(c.named)}
+			_, err := o.Select(t.Context(), c.selection)
+			switch {
+			case c.refusal == "" && (err != nil || !maps.Equal(o.Topics, c.want)):
+				t.Errorf("%s: got %v and %v, want %v", name, o.Topics, err, c.want)
+			case c.refusal != "" && (!errors.Is(err, compare.ErrInvalid) || !strings.Contains(err.Error(), c.refusal) || !maps.Equal(o.Topics, c.named)):
+				t.Errorf("%s: got %v and %v, want unchanged topics and ErrInvalid with %q", name, o.Topics, err, c.refusal)
+			}
 		}
-	}
+	})
 }
 
 func TestSelectFromAConnector(t *testing.T) {
 	t.Parallel()
-	source, target := withTopics(t, "payments", "audit"), start(t, 1)
+	source, target := onLoopback(t).withTopics("payments", "audit"), onLoopback(t)
 	worker, err := connecttest.NewWorker(t.Context(), target.broker.ListenAddrs())
 	check(t, err)
 	defer worker.Close()
@@ -128,42 +135,45 @@ func TestSelectFromAConnector(t *testing.T) {
 }
 
 func TestSelectNamesTheClusterThatDoesNotAnswer(t *testing.T) {
-	t.Parallel()
-	source, target := start(t, 1), start(t, 1)
-	target.broker.Close()
-	o := compare.Options{Source: source.options, Target: append(target.options, kgo.RequestRetries(0))}
-	_, err := o.Select(t.Context(), compare.Selection{Pattern: ".*"})
-	if failed, ok := errors.AsType[*compare.ClusterError](err); !ok || failed.Side != "target" {
-		t.Errorf("got %v, want a ClusterError of the target", err)
-	}
+	bubble(t, func(t *testing.T) {
+		source, target := start(t, 1), start(t, 1)
+		target.broker.Close()
+		o := compare.Options{Source: source.options, Target: append(target.options, kgo.RequestRetries(0))}
+		_, err := o.Select(t.Context(), compare.Selection{Pattern: ".*"})
+		if failed, ok := errors.AsType[*compare.ClusterError](err); !ok || failed.Side != "target" {
+			t.Errorf("got %v, want a ClusterError of the target", err)
+		}
+	})
 }
 
 func TestRunReportsWhatTheTargetLacks(t *testing.T) {
-	t.Parallel()
-	source := start(t, 2).write(changed(orders(0, 1), func(_ int, r *kgo.Record) { r.Partition = 1 }))
-	o := options(source, start(t, 1))
-	if err := run(t, o, compare.NotProven).Err(); !errors.Is(err, compare.ErrNoPartition) || errors.Is(err, compare.ErrNoTopic) {
-		t.Errorf("got %v, want ErrNoPartition only", err)
-	}
-	o.Topics["orders"] = "absent"
-	if err := run(t, o, compare.NotProven).Err(); !errors.Is(err, compare.ErrNoTopic) {
-		t.Errorf("got %v, want ErrNoTopic", err)
-	}
+	bubble(t, func(t *testing.T) {
+		source := start(t, 2).write(changed(orders(0, 1), func(_ int, r *kgo.Record) { r.Partition = 1 }))
+		o := options(source, start(t, 1))
+		if err := run(t, o, compare.NotProven).Err(); !errors.Is(err, compare.ErrNoPartition) || errors.Is(err, compare.ErrNoTopic) {
+			t.Errorf("got %v, want ErrNoPartition only", err)
+		}
+		o.Topics["orders"] = "absent"
+		if err := run(t, o, compare.NotProven).Err(); !errors.Is(err, compare.ErrNoTopic) {
+			t.Errorf("got %v, want ErrNoTopic", err)
+		}
+	})
 }
 
 func TestRunAdvisesAGoCallerInTheTermsOfOptions(t *testing.T) {
-	t.Parallel()
-	source := start(t, 2).write(changed(orders(0, 1), func(_ int, r *kgo.Record) { r.Partition = 1 }))
-	o := options(source, start(t, 1))
-	for _, tt := range []struct{ source, target, want string }{
-		{"orders", "orders", "add the partition to the target topic, and compare again"},
-		{"orders", "absent", "give it in Options.Topics"},
-		{"absent", "orders", "check Options.Source"},
-	} {
-		o.Topics = map[string]string{tt.source: tt.target}
-		_, err := compare.Run(t.Context(), o)
-		if next := advice.Of(err).Next; !strings.Contains(next, tt.want) {
-			t.Errorf("%v: the next step is %q, want %q", err, next, tt.want)
+	bubble(t, func(t *testing.T) {
+		source := start(t, 2).write(changed(orders(0, 1), func(_ int, r *kgo.Record) { r.Partition = 1 }))
+		o := options(source, start(t, 1))
+		for _, tt := range []struct{ source, target, want string }{
+			{"orders", "orders", "add the partition to the target topic, and compare again"},
+			{"orders", "absent", "give it in Options.Topics"},
+			{"absent", "orders", "check Options.Source"},
+		} {
+			o.Topics = map[string]string{tt.source: tt.target}
+			_, err := compare.Run(t.Context(), o)
+			if next := advice.Of(err).Next; !strings.Contains(next, tt.want) {
+				t.Errorf("%v: the next step is %q, want %q", err, next, tt.want)
+			}
 		}
-	}
+	})
 }

@@ -23,11 +23,10 @@ func (c *cluster) denySettings() *cluster {
 }
 
 func TestBrokersWithoutDescribeConfigsAreCompared(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	bubble(t, func(t *testing.T) {
 		versions := kversion.Stable()
 		versions.SetMaxKeyVersion(int16(kmsg.DescribeConfigs), -1)
-		source, target := startInBubble(t, 1).write(orders(0, 10)).denySettings(), startInBubble(t, 1, kfake.MaxVersions(versions)).write(orders(0, 10))
+		source, target := start(t, 1).write(orders(0, 10)).denySettings(), startBroker(t, new(kfake.VirtualNetwork), kfake.MaxVersions(versions)).create(1).write(orders(0, 10))
 		want := []string{
 			"the source's settings are unknown: assumed cleanup.policy=delete",
 			"the target's settings are unknown: assumed cleanup.policy=delete and CreateTime",
@@ -45,8 +44,7 @@ func TestADifferenceThatUnknownSettingsCouldExplainIsNotProven(t *testing.T) {
 		c.write(changed(orders(5, 6), func(_ int, r *kgo.Record) { r.Key = []byte("key 2") })).write(orders(6, 7))
 		return c
 	}
-	t.Run("compaction", func(t *testing.T) {
-		t.Parallel()
+	inBubble(t, "compaction", func(t *testing.T) {
 		source, target := compacted(t), compacted(t)
 		target.broker.Compact()
 		r := run(t, options(source.denySettings(), target.denySettings()), compare.NotProven)
@@ -57,8 +55,7 @@ func TestADifferenceThatUnknownSettingsCouldExplainIsNotProven(t *testing.T) {
 		o.LatestValues = true
 		run(t, o, compare.Proven)
 	})
-	t.Run("LogAppendTime", func(t *testing.T) {
-		t.Parallel()
+	inBubble(t, "LogAppendTime", func(t *testing.T) {
 		restamped := changed(orders(0, 10), func(i int, r *kgo.Record) { r.Timestamp = at(50_000 + i) })
 		o := options(start(t, 1).write(orders(0, 10)), start(t, 1).write(restamped).denySettings())
 		if reason := run(t, o, compare.NotProven).Partitions[0].Reason; !strings.Contains(reason, "LogAppendTime") {
@@ -67,22 +64,22 @@ func TestADifferenceThatUnknownSettingsCouldExplainIsNotProven(t *testing.T) {
 		o.Ignore = compare.IgnoreTimestamp
 		run(t, o, compare.Proven)
 	})
-	t.Run("a loss in logs without gaps fails", func(t *testing.T) {
-		t.Parallel()
+	inBubble(t, "a loss in logs without gaps fails", func(t *testing.T) {
 		run(t, options(start(t, 1).write(orders(0, 10)).denySettings(), start(t, 1).write(orders(0, 4), orders(5, 10)).denySettings()), compare.Failed)
 	})
 }
 
 func TestOneDeniedTopicDoesNotHideTheSettingsOfOthers(t *testing.T) {
-	t.Parallel()
-	source, target := withTopics(t, "audit").write(orders(0, 10)), withTopics(t, "audit").write(orders(0, 10))
-	source.broker.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DescribeConfigs}, Resource: "audit", Err: kerr.TopicAuthorizationFailed, Count: -1})
-	o := options(source, target)
-	o.Topics["audit"] = "audit"
-	want := []string{"the source's settings are unknown: assumed cleanup.policy=delete (audit)"}
-	if got := run(t, o, compare.Proven).Limits(); !slices.Equal(got, want) {
-		t.Errorf("got the limits %q, want %q", got, want)
-	}
+	bubble(t, func(t *testing.T) {
+		source, target := start(t, 1).withTopics("audit").write(orders(0, 10)), start(t, 1).withTopics("audit").write(orders(0, 10))
+		source.broker.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DescribeConfigs}, Resource: "audit", Err: kerr.TopicAuthorizationFailed, Count: -1})
+		o := options(source, target)
+		o.Topics["audit"] = "audit"
+		want := []string{"the source's settings are unknown: assumed cleanup.policy=delete (audit)"}
+		if got := run(t, o, compare.Proven).Limits(); !slices.Equal(got, want) {
+			t.Errorf("got the limits %q, want %q", got, want)
+		}
+	})
 }
 
 func TestTheSurveyOutlastsPassingErrors(t *testing.T) {
@@ -99,7 +96,7 @@ func TestTheSurveyOutlastsPassingErrors(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				source, target := startInBubble(t, 1).write(orders(0, 10)), startInBubble(t, 1).write(orders(0, 10))
+				source, target := start(t, 1).write(orders(0, 10)), start(t, 1).write(orders(0, 10))
 				until := time.Now().Add(40 * time.Second)
 				fault.Count, fault.When = -1, func(kmsg.Request) bool { return time.Now().Before(until) }
 				source.broker.Fault(fault)
@@ -111,7 +108,7 @@ func TestTheSurveyOutlastsPassingErrors(t *testing.T) {
 		})
 	}
 	synctest.Test(t, func(t *testing.T) {
-		source, target := startInBubble(t, 1).write(orders(0, 10)), startInBubble(t, 1).write(orders(0, 10))
+		source, target := start(t, 1).write(orders(0, 10)), start(t, 1).write(orders(0, 10))
 		source.broker.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DescribeConfigs}, Err: kerr.UnknownServerError})
 		wantLimits(t, run(t, options(source, target), compare.Proven))
 	})
