@@ -156,6 +156,8 @@ type Snapshot struct {
 	Live   connectrest.Config // without masks
 	Status connectrest.Status
 	Tasks  int // how many the connector has configured
+	// tasksAtFailure maps the name of each partition to its task. It is nil unless the connector or a task has failed.
+	tasksAtFailure map[string]int
 
 	// Record has no Phase if nothing is known about the connector. Stored is its version in the store, or nil.
 	Record statetopic.Record
@@ -199,6 +201,7 @@ func (c *Connector) ReadListed(ctx context.Context) (*Snapshot, error) {
 	}
 	if err := s.readConnector(ctx); err == nil {
 		s.observe(ctx)
+		s.readTasksAtFailure(ctx)
 	} else if c.NeedsNoWorkers {
 		s.Exists = false
 		s.observed.err = err
@@ -236,7 +239,7 @@ func (s *Snapshot) Refresh(ctx context.Context) error {
 		return err
 	}
 	s.SourceCluster, s.TargetCluster = now.SourceCluster, now.TargetCluster
-	s.Exists, s.Status = now.Exists, now.Status
+	s.Exists, s.Status, s.tasksAtFailure = now.Exists, now.Status, now.tasksAtFailure
 	s.observed = now.observed
 	s.hidden, s.hiddenTargets = now.hidden, now.hiddenTargets
 	if now.Exists {

@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/text/english"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // This file describes the tasks that do not run.
@@ -59,6 +61,29 @@ func producerFix(failure string, config connectrest.Config) string {
 // A TaskLister is a [Connect] that can list the configs of the tasks.
 type TaskLister interface {
 	Tasks(ctx context.Context, name string) ([]connectrest.TaskInfo, error)
+}
+
+// readTasksAtFailure reads which task has each partition. If it cannot, every partition counts
+// as idle. That hides no loss, but a copied record that has just expired may then count as lost.
+func (s *Snapshot) readTasksAtFailure(ctx context.Context) {
+	lister, can := s.Connect.(TaskLister)
+	if !can || FailureOf(s.Status, s.Live) == "" {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, OffsetsTimeout)
+	defer cancel()
+	if tasks, err := lister.Tasks(ctx, s.Name); err == nil {
+		s.tasksAtFailure = TaskOfPartitions(tasks)
+	}
+}
+
+// CopiesDespiteFailure reports whether the task of a partition runs, although another task or the connector has failed.
+// The partition's stored offset may then be a flush interval old, so it does not show which records are yet to be copied.
+func (s *Snapshot) CopiesDespiteFailure(tp offsetmap.TopicPartition) bool {
+	id, isAssigned := s.tasksAtFailure[tp.String()]
+	return isAssigned && s.IsActive() && slices.ContainsFunc(s.Status.Tasks, func(t connectrest.TaskStatus) bool {
+		return t.ID == id && t.State == connectrest.StateRunning
+	})
 }
 
 // TaskProblem says which of the configured tasks are not RUNNING, or returns "". A task that has never started has no status.

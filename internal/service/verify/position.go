@@ -51,7 +51,7 @@ func (p *pass) inspect(ctx context.Context) {
 	for _, t := range p.topics {
 		for _, partition := range p.o.partitionsOf(t) {
 			tp := t.SourceOf(partition)
-			noteOffset(t, partition, p.stored[tp], p.source[tp], willResume && !t.Removed)
+			noteOffset(t, partition, p.stored[tp], p.source[tp], willResume && !t.Removed && !p.CopiesDespiteFailure(tp))
 		}
 	}
 }

@@ -32,8 +32,8 @@ type Backlog struct {
 	Log  offsetmap.Range
 }
 
-// Backlogs returns the backlog of each partition whose position is known. The
-// connector must not be copying the topics. It also notes in their ledgers what the connector will skip when it resumes.
+// Backlogs returns the backlog of each idle partition whose position is known. Call it only after a failure, or for
+// topics that are not being copied. Backlogs also notes in the ledgers what the connector will skip when it resumes.
 func Backlogs(ctx context.Context, s *service.Snapshot, topics []*service.Topic) ([]Backlog, error) {
 	stored, err := s.ReadOffsets(ctx)
 	if err != nil {
@@ -47,8 +47,9 @@ func Backlogs(ctx context.Context, s *service.Snapshot, topics []*service.Topic)
 	for _, t := range topics {
 		for _, partition := range t.SourceTopic.Partitions {
 			tp := t.SourceOf(partition)
-			noteOffset(t, partition, stored[tp], ranges[tp], true)
-			if at := resumesAt(t, partition, stored[tp]); at >= 0 && t.Replacement() == "" {
+			isIdle := !s.CopiesDespiteFailure(tp)
+			noteOffset(t, partition, stored[tp], ranges[tp], isIdle)
+			if at := resumesAt(t, partition, stored[tp]); isIdle && at >= 0 && t.Replacement() == "" {
 				all = append(all, Backlog{tp, at, ranges[tp]})
 			}
 		}

@@ -71,7 +71,8 @@ func (p *pass) open(ctx context.Context, within time.Duration) error {
 // openAt opens a ledger at a position, whose target may have earlier copies after it.
 func (p *pass) openAt(t *service.Topic, partition int32, owed int64, start statetopic.Position) {
 	tp := t.SourceOf(partition)
-	if resumes := service.ValueOf(p.stored[tp].Next()); p.IsIdle() && resumes >= 0 && resumes < service.ValueOf(p.source[tp].Start) {
+	isIdle := p.IsIdle() && !p.CopiesDespiteFailure(tp)
+	if resumes := service.ValueOf(p.stored[tp].Next()); isIdle && resumes >= 0 && resumes < service.ValueOf(p.source[tp].Start) {
 		owed, start.Source = min(owed, resumes), resumes // the connector has yet to copy the expired records from there on
 	}
 	at := statetopic.Opened(ledger.Open(owed, start.In(statetopic.LeaderEpochs{})))

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -107,6 +108,34 @@ func TestWatch_ReportsTheExpiredStartOfANewPartitionOfATopicThatWasAddedByHand(t
 		l.pass()
 		l.must(l.update(migration.UpdateOptions{}, &process{}))
 		l.loseStartOfNewPartition("refunds", true)
+	})
+}
+
+func TestWatch_ReportsExpiredRecordsAsLostOnlyForTheTaskThatHasFailed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		liveOn(t, servers{flushInterval: time.Hour}, earliestSeed, func(l *life) {
+			l.compareRecords()
+			failed := partition{"orders", 1}
+			refused := l.endOf(failed)
+			l.poison = append(l.poison, l.worker.Inject(connecttest.FailTask{Record: refused}))
+			l.write("orders", 3)
+			time.Sleep(time.Second)
+
+			l.expire(firstOrders, l.endOf(firstOrders).Offset-1) // its task has copied them, but has not committed yet
+			l.compareRecords()
+			if exit := migration.ExitStatus(l.status().Err()); exit == migration.ExitProof {
+				t.Fatal("the status reports a loss in the partition of the running task")
+			}
+			l.wantUncompared(2)
+
+			l.expire(failed, refused.Offset+1)
+			l.wantFault("a record of the failed task has expired")
+			l.wantWaiver(fmt.Sprint(failed, "@", refused.Offset))
+			l.visit()
+			if s := l.wantProven("the loss is accepted"); s.Lost != 1 {
+				t.Errorf("got %d lost offsets, want 1", s.Lost)
+			}
+		})
 	})
 }
 
