@@ -3,6 +3,8 @@ package lab
 import (
 	"context"
 	"path/filepath"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // Daemon is a server that is not a JVM.
@@ -20,7 +22,7 @@ type Daemon struct {
 // StartDaemon starts d with its log in dir, and returns when it is ready. It needs no test, so a TestMain can call it.
 // The caller ends the server with [Process.Close].
 func StartDaemon(ctx context.Context, dir string, d Daemon) (*Process, error) {
-	p := &Process{name: d.Name, log: logFile(filepath.Join(dir, d.Name+".log")), ports: ports{reserve: reservePort}}
+	p := &Process{name: d.Name, log: logFile(filepath.Join(dir, d.Name+".log")), ports: ports{reserve: harness.ReservePort}}
 	p.probe = func(ctx context.Context) bool { return d.Ready == nil || d.Ready(ctx) }
 	p.configure = func() error {
 		free, err := p.ports.take(d.Ports)

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // Realm is that of a [KDC].
@@ -32,7 +34,7 @@ type KDC struct {
 func StartKDC(t testing.TB, principals ...string) *KDC {
 	t.Helper()
 	jars := jarsFor(t, kerbyVersion, kdcJars)
-	port, release, err := reservePort()
+	port, release, err := harness.ReservePort()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"sync"
 	"testing"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // Lab is a running stage. Its fields are set when [Start] or [Shared.Get] returns and are not to be changed.
@@ -44,7 +46,7 @@ type release struct {
 // fetched count as a stage that cannot run here.
 func Start(t testing.TB, o Options) *Lab {
 	t.Helper()
-	return start(t, o, reservePort)
+	return start(t, o, harness.ReservePort)
 }
 
 func start(t testing.TB, o Options, reserve func() (int, func(), error)) *Lab {

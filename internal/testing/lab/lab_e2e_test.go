@@ -240,7 +240,7 @@ func TestOlderReleaseStartsAlthoughItsPortsAreTaken(t *testing.T) {
 				}
 				a.release, a.err = func() {}, err
 			} else {
-				a.port, a.release, a.err = reservePort()
+				a.port, a.release, a.err = harness.ReservePort()
 			}
 			select {
 			case ports <- a:

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // shell is a Process that runs a script instead of a JVM and is ready once it printed READY.
@@ -17,7 +19,7 @@ func shell(t *testing.T, script string) *Process {
 	program(t, dir, "run", script)
 	p := &Process{
 		name: "shell", argv: []string{filepath.Join(dir, "run")}, log: logFile(filepath.Join(dir, "log")),
-		ports: ports{reserve: reservePort}, configure: func() error { return nil },
+		ports: ports{reserve: harness.ReservePort}, configure: func() error { return nil },
 	}
 	p.probe = func(context.Context) bool { return strings.Contains(p.log.from(p.since), "READY") }
 	t.Cleanup(p.shut)
@@ -121,7 +123,7 @@ func TestTakenPortIsNotTriedForEver(t *testing.T) {
 }
 
 func TestPortsAreFreeToListenOnByNumber(t *testing.T) {
-	p := ports{reserve: reservePort}
+	p := ports{reserve: harness.ReservePort}
 	t.Cleanup(p.release)
 	first, err := p.take(2)
 	if err != nil {

@@ -7,6 +7,8 @@ import (
 	"os"
 	"sync"
 	"testing"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // Shared is one stage for all tests of a package, started by the first test that asks for it. Set Options, if at all,
@@ -85,7 +87,7 @@ func (s *Shared) create(ctx context.Context, t testing.TB, o Options) {
 		t.Fatal(err)
 	}
 	s.dir = dir
-	l, err := prepare(ctx, dir, o, reservePort)
+	l, err := prepare(ctx, dir, o, harness.ReservePort)
 	if err != nil {
 		s.unavailable = err.Error()
 		return

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 const yarnVersion, yarnFlinkVersion = "3.3.6", "1.20.3"
@@ -262,7 +264,7 @@ func javaHome(t testing.TB) string {
 // freePorts reserves ports until t ends.
 func freePorts(t testing.TB, n int) []int {
 	t.Helper()
-	held := &ports{reserve: reservePort}
+	held := &ports{reserve: harness.ReservePort}
 	t.Cleanup(held.release)
 	free, err := held.take(n)
 	fatalIf(t, err)
