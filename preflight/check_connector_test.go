@@ -10,9 +10,11 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -25,6 +27,10 @@ func TestOtherMirrorsOfTheWorker(t *testing.T) {
 		prefixing       = "org.apache.kafka.connect.mirror.DefaultReplicationPolicy"
 		running         = connectrest.StateRunning
 	)
+	// These clusters outlive the workers. A task that is stopping still sends its records, and would
+	// otherwise send them to the cluster of another test that gets the same port.
+	otherTarget := strings.Join(brokers(t, "third-1", kfake.SeedTopics(2, "orders")).ListenAddrs(), ",")
+	otherSource := strings.Join(brokers(t, "third-2").ListenAddrs(), ",")
 	for name, c := range map[string]struct {
 		state connectrest.State
 		pairs func(l *lab) []string
@@ -44,14 +50,11 @@ func TestOtherMirrorsOfTheWorker(t *testing.T) {
 		"an empty alias, the same topics": {running, func(*lab) []string {
 			return []string{"replication.policy.class", prefixing, "source.cluster.alias", "", "replication.policy.separator", ""}
 		}, "block " + double},
-		"to another cluster": {running, func(l *lab) []string {
-			return []string{"producer.override.bootstrap.servers", strings.Join(brokers(l.t, "third-1").ListenAddrs(), ",")}
+		"to another cluster": {running, func(*lab) []string {
+			return []string{"producer.override.bootstrap.servers", otherTarget}
 		}, ""},
 		"to a cluster that is not known": {connectrest.StateStopped, func(l *lab) []string {
-			gone := brokers(l.t, "gone-1")
-			at := strings.Join(gone.ListenAddrs(), ",") // a closed cluster does not report its addresses
-			gone.Close()
-			return []string{"topics", "orders", "producer.override.bootstrap.servers", at}
+			return []string{"topics", "orders", "producer.override.bootstrap.servers", harness.ClosedAddress(l.t)}
 		}, "warn " + double},
 		"back": {running, func(l *lab) []string {
 			return []string{
@@ -68,7 +71,7 @@ func TestOtherMirrorsOfTheWorker(t *testing.T) {
 		}, ""},
 		"to the source, from elsewhere": {running, func(l *lab) []string {
 			return []string{
-				"source.cluster.bootstrap.servers", strings.Join(brokers(l.t, "third-1").ListenAddrs(), ","),
+				"source.cluster.bootstrap.servers", otherSource,
 				"producer.override.bootstrap.servers", l.config["source.cluster.bootstrap.servers"],
 			}
 		}, ""},
