@@ -185,13 +185,7 @@ func TestRefusedConnectionIsTriedAgainForReadsAndWrites(t *testing.T) {
 }
 
 func TestUnreachableWorkerIsNoUnknownOutcome(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	base := "http://" + l.Addr().String()
-	_ = l.Close()
-	err = dial(t, base, newClock()).Stop(t.Context(), "mm2")
+	err := dial(t, closedPort(t), newClock()).Stop(t.Context(), "mm2")
 	checkMeanings(t, err, connectrest.ErrUnreachable)
 }
 

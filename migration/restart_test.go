@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/schematest"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -116,6 +117,7 @@ func TestARestartIsShownByANewProcess(t *testing.T) {
 
 	// It is killed, and starts again.
 	w.worker.Kill()
+	harness.KeepClosed(t, w.worker.URL)
 	leave()
 	w.source.produce(t, 0, 5)
 	if err := w.worker.Restart(t.Context()); err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -245,9 +246,7 @@ func TestAFlinkThatDoesNotTellIsNotTakenForOneWithoutTheJob(t *testing.T) {
 		}, "not authorized"},
 		"a proxy's page": {func() { l.flinkAt(http.NotFound) }, "status 404"},
 		"gone": {func() {
-			server := httptest.NewServer(http.NotFoundHandler())
-			server.Close()
-			client, err := flinkrest.New(server.URL, flinkrest.WithRetry(flinkrest.RetryPolicy{Budget: -1}))
+			client, err := flinkrest.New("http://"+harness.ClosedAddress(t), flinkrest.WithRetry(flinkrest.RetryPolicy{Budget: -1}))
 			l.must(err)
 			l.probe.Flink = &asked{Flink: client}
 		}, "cannot be reached"},

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -369,7 +370,7 @@ func TestConfigChecksAreSkippedWithoutAConnector(t *testing.T) {
 func TestSourceRulesAreSkippedWithoutTheSource(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
-	l.source.Close()
+	harness.CloseBrokers(t, l.source)
 	all := results(l.whole())
 	if got := all["source/offset-expired"]; got.State != preflight.NotAsked {
 		t.Errorf("got %+v", got)

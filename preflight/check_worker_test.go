@@ -677,7 +677,7 @@ func TestAStepCanCheckForARebalance(t *testing.T) {
 		t.Errorf("nobody asked: %v", got)
 	}
 	l.probe.Calm = time.Second
-	l.worker.Close()
+	l.closeWorker()
 	if got := l.probe.Rebalancing(t.Context()); len(got) != 1 || !got[0].Unmade {
 		t.Errorf("no worker: %v", got)
 	}

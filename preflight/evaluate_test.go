@@ -19,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -156,9 +157,9 @@ func TestWhatThePlanRecordsMustBeKnown(t *testing.T) {
 func TestObserveNeverFails(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
-	l.worker.Close()
-	l.source.Close()
-	l.target.Close()
+	l.closeWorker()
+	harness.CloseBrokers(t, l.source)
+	harness.CloseBrokers(t, l.target)
 	r := l.judge()
 	if r.Rows != nil || r.Err() == nil {
 		t.Errorf("rows %v, error %v", r.Rows, r.Err())

@@ -245,6 +245,13 @@ func (l *lab) connect(c *kfake.Cluster, opts ...kgo.Opt) *kgo.Client {
 	return cl
 }
 
+// closeWorker shuts the worker down for the rest of the test.
+func (l *lab) closeWorker() {
+	l.t.Helper()
+	l.worker.Close()
+	harness.KeepClosed(l.t, l.worker.URL)
+}
+
 func (l *lab) must(err error) {
 	l.t.Helper()
 	if err != nil {

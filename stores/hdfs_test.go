@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/krb5test"
 	"github.com/flinkmm2/flinkmm2/internal/testing/storetest"
 	"github.com/flinkmm2/flinkmm2/stores"
@@ -49,13 +50,6 @@ func site(properties ...string) string {
 	return "<configuration>\n" + b.String() + "</configuration>\n"
 }
 
-// closedPort returns a loopback address at which nothing listens.
-func closedPort() string {
-	s := httptest.NewServer(nil)
-	s.Close()
-	return s.Listener.Addr().String()
-}
-
 // wantError checks that an error has all parts, no secret, and is not taken for a missing file.
 func wantError(t testing.TB, err error, parts ...string) {
 	t.Helper()
@@ -67,7 +61,7 @@ func wantError(t testing.TB, err error, parts ...string) {
 }
 
 func TestNameNodesComeFromTheHadoopConfiguration(t *testing.T) {
-	one, two, other := closedPort(), closedPort(), closedPort()
+	one, two, other := harness.ClosedAddress(t), harness.ClosedAddress(t), harness.ClosedAddress(t)
 	ha := site("dfs.ha.namenodes.prod=nn1, nn2", "dfs.namenode.rpc-address.prod.nn1=\n  "+one+"\n", "dfs.namenode.rpc-address.prod.nn2=${env.SECOND}", "dfs.namenode.rpc-address.other="+other)
 	core := site("name=prod", "fs.defaultFS=hdfs://${name}/")
 	for name, files := range map[string][]string{
@@ -93,7 +87,7 @@ func TestNameNodesComeFromTheHadoopConfiguration(t *testing.T) {
 }
 
 func TestProblemsOfTheHadoopConfigurationAreNamed(t *testing.T) {
-	at := "fs.defaultFS=hdfs://" + closedPort()
+	at := "fs.defaultFS=hdfs://" + harness.ClosedAddress(t)
 	const kerberos = "hadoop.security.authentication=kerberos"
 	secure := site(at, kerberos, "dfs.namenode.kerberos.principal=nn/_HOST@A.TEST")
 	for want, tc := range map[string]struct {
@@ -122,7 +116,7 @@ func TestProblemsOfTheHadoopConfigurationAreNamed(t *testing.T) {
 }
 
 func TestNameNodesComeFromFlinksConfiguration(t *testing.T) {
-	at := closedPort()
+	at := harness.ClosedAddress(t)
 	read := func(text string) error {
 		_, err := stores.ReadSavepoint(t.Context(), "hdfs:/flink/sp", nil, withEnv(map[string]string{"FLINK_CONF_DIR": dirWith(t, "config.yaml", text)}))
 		return err
@@ -133,10 +127,10 @@ func TestNameNodesComeFromFlinksConfiguration(t *testing.T) {
 
 func TestAFailedLoginNamesTheCanonicalHostAndTheWrittenOne(t *testing.T) {
 	dir := dirWith(t, "core-site.xml", site("hadoop.security.authentication=kerberos", "dfs.namenode.kerberos.principal=nn/_HOST@A.TEST"),
-		"krb5.conf", "[libdefaults]\nudp_preference_limit = 1\n[realms]\nA.TEST = {\nkdc = "+closedPort()+"\n}\n",
+		"krb5.conf", "[libdefaults]\nudp_preference_limit = 1\n[realms]\nA.TEST = {\nkdc = "+harness.ClosedAddress(t)+"\n}\n",
 		"cache", string(krb5test.Cache(t, time.Now().Add(time.Hour))))
 	env := withEnv(map[string]string{"HADOOP_CONF_DIR": dir, "KRB5_CONFIG": filepath.Join(dir, "krb5.conf"), "KRB5CCNAME": filepath.Join(dir, "cache")})
-	_, err := stores.ReadSavepoint(t.Context(), "hdfs://"+closedPort()+"/sp", nil, env, stores.WithDNS(map[string]string{"127.0.0.1": "nn1.a.test."}))
+	_, err := stores.ReadSavepoint(t.Context(), "hdfs://"+harness.ClosedAddress(t)+"/sp", nil, env, stores.WithDNS(map[string]string{"127.0.0.1": "nn1.a.test."}))
 	wantError(t, err, "kerberos: nn/nn1.a.test@A.TEST", "; with the principal nn/127.0.0.1: ", "no KDC of the realm A.TEST responds")
 }
 

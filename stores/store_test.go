@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/storetest"
 	"github.com/flinkmm2/flinkmm2/stores"
 )
@@ -119,8 +120,6 @@ func TestNoSecretInErrors(t *testing.T) {
 		fmt.Fprint(w, "forbidden")
 	}))
 	t.Cleanup(echo.Close)
-	gone := httptest.NewServer(nil)
-	gone.Close()
 	h, nameNode := newHDFS(t)
 	h.token = "another"
 	for name, tc := range map[string]struct {
@@ -132,7 +131,7 @@ func TestNoSecretInErrors(t *testing.T) {
 		"gcs, refused":     {"gs://bucket/a", []stores.Option{stores.WithGCSEndpoint(echo.URL), stores.WithGCSAnonymous()}, fs.ErrPermission},
 		"hdfs, refused":    {"hdfs://nn/a", []stores.Option{stores.WithWebHDFS(strings.Replace(echo.URL, "http://", "http://user:"+secret+"@", 1))}, fs.ErrPermission},
 		"hdfs, bad token":  {"hdfs://nn/a", []stores.Option{stores.WithWebHDFS(nameNode), stores.WithWebHDFSToken(secret)}, nil},
-		"hdfs, unreached":  {"hdfs://nn/a", []stores.Option{stores.WithWebHDFS(gone.URL), stores.WithWebHDFSToken(secret)}, nil},
+		"hdfs, unreached":  {"hdfs://nn/a", []stores.Option{stores.WithWebHDFS("http://" + harness.ClosedAddress(t)), stores.WithWebHDFSToken(secret)}, nil},
 		"s3, bad endpoint": {"s3://bucket/a", []stores.Option{stores.WithEnv(func(string) string { return "http://a:" + secret + " b@c" })}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {

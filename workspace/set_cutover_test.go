@@ -18,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -444,6 +445,7 @@ func TestSet_DryRun_NamesDeadWorkersAtOnce(t *testing.T) {
 	e := settest.Start(t)
 	e.AddMigration("a")
 	e.Worker.Close()
+	harness.KeepClosed(t, e.Worker.URL)
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	results, digest, err := e.Set.DryRun(ctx)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
@@ -49,6 +50,7 @@ func TestSetWatch_ReportsEachProblemOnceAndContinues(t *testing.T) {
 	w.Worker.Inject(connecttest.Answer{Requests: connecttest.Requests{Path: "/connectors/*/offsets"}, Status: http.StatusForbidden})
 	w.until("the failed request for the offsets", func(all roundsByName) bool { return all["audit"].OffsetsErr != nil })
 	w.Worker.Kill()
+	harness.KeepClosed(t, w.Worker.URL)
 	w.until("that the worker is down", func(all roundsByName) bool { return errors.Is(all["audit"].Unreadable, migration.ErrNotKnown) })
 	w.stop()
 	if n := strings.Count(w.log.String(), "migration=broken"); n != 1 {

@@ -15,6 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
@@ -185,10 +186,12 @@ func TestSet_Status_HasARowForEachMigration(t *testing.T) { //nolint:tparallel /
 			t.Log(time.Since(began))
 		}
 		waitingJob.Close()
+		harness.KeepClosed(t, waitingJob.URL)
 		check("waiting", "Flink")
 		e.Worker.Kill()
+		harness.KeepClosed(t, e.Worker.URL)
 		check("busy", "Kafka Connect")
-		e.Target.Close()
+		harness.CloseBrokers(t, e.Target)
 		check("busy", "the target cluster", "Kafka Connect")
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"net/http"
+	"net/netip"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // transact writes records in a transaction that ends as given.
@@ -296,12 +298,8 @@ func TestMissingTargetPartition(t *testing.T) {
 // tasks, until a refresh finds it.
 func TestUnreachableSource(t *testing.T) {
 	t.Parallel()
-	source, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(sourceID))
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := &stage{source: source.ListenAddrs(), target: broker(t, targetID), version: "4.3.1", client: httpClient(t)}
-	source.Close()
+	address := harness.ClosedAddress(t)
+	s := &stage{source: []string{address}, target: broker(t, targetID), version: "4.3.1", client: httpClient(t)}
 	w, err := connecttest.NewWorker(t.Context(), s.target, connecttest.WithTopicRefreshInterval(50*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
@@ -311,14 +309,10 @@ func TestUnreachableSource(t *testing.T) {
 	s.create(t, "mm2", "", s.config(conf{"admin.timeout.ms": "200"}))
 	s.awaitStates(t, "mm2", "RUNNING")
 
-	_, port, _ := strings.Cut(s.source[0], ":")
-	n := 0
-	for _, d := range port {
-		n = n*10 + int(d-'0')
-	}
-	source, err = kfake.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(sourceID), kfake.Ports(n), kfake.SeedTopics(1, "orders"))
+	port := int(netip.MustParseAddrPort(address).Port())
+	source, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(sourceID), kfake.Ports(port), kfake.SeedTopics(1, "orders"))
 	if err != nil {
-		t.Skip("the port was taken by another program:", err)
+		t.Fatal(err)
 	}
 	t.Cleanup(source.Close)
 	produce(t, s.source, numbered("orders", 0, 0, 5)...)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // pair starts a leader with a STOPPED connector mm2, and a follower.
@@ -169,6 +170,7 @@ func TestLeaderComesBack(t *testing.T) {
 	t.Parallel()
 	leader, follower, w, f := pair(t)
 	w.Kill()
+	harness.KeepClosed(t, w.URL)
 	gone := row{
 		method: "PATCH", path: "/connectors/mm2/offsets", body: entries(at("orders", 0, 9)), status: 500,
 		message: "IO Error trying to forward REST request: java.net.ConnectException: Connection refused",

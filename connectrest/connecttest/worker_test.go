@@ -18,6 +18,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // A worker on the source cluster that keeps topic names copies records back into the same
@@ -97,6 +98,7 @@ func TestKillRepeatsWhatWasNotCommitted(t *testing.T) {
 	awaitValues(t, s.target, "orders", 0, expected("orders", 0, 5, 15))
 
 	w.Kill()
+	harness.KeepClosed(t, w.URL)
 	if _, err := s.try(t.Context(), "GET", "/", nil); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("a worker that was killed: %v, want connection refused", err)
 	}

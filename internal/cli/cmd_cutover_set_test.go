@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 )
 
@@ -81,7 +82,7 @@ func TestDryRun_OfADirectoryNamesADeadClusterOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	e.Target.Close()
+	harness.CloseBrokers(t, e.Target)
 	out, _, status := typeIn(t, "-f "+e.Set.Dir+" cutover --dry-run")
 	wantInOutput(t, out, `^a, b:$`, `target/unknown`)
 	if status != 3 {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 )
 
@@ -44,6 +45,7 @@ func TestStatus_OfADirectory(t *testing.T) {
 	}
 
 	e.Worker.Kill()
+	harness.KeepClosed(t, e.Worker.URL)
 	out, errs, status = typeIn(t, "-f "+e.Set.Dir+" status")
 	t.Log(out, errs)
 	if status != 1 || strings.Count(out+errs, "cannot be read") != 1 || !strings.Contains(out, "Kafka Connect cannot be read") {

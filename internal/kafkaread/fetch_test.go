@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // connect returns a client with franz-go's default retry settings.
@@ -76,7 +77,7 @@ func emptyAnswer(r kmsg.Request) *kmsg.FetchResponse {
 }
 
 // disturbances returns the failures that a consumer of orders-0 on broker 1 survives.
-func disturbances() map[string]func(*kfake.Cluster) error {
+func disturbances(t *testing.T) map[string]func(*kfake.Cluster) error {
 	empty := func(change func(*kmsg.FetchResponse)) func(*kfake.Cluster) error {
 		return func(c *kfake.Cluster) error { answerEmpty(c, 2, change); return nil }
 	}
@@ -89,7 +90,10 @@ func disturbances() map[string]func(*kfake.Cluster) error {
 		"UNKNOWN_SERVER_ERROR":              empty(func(r *kmsg.FetchResponse) { r.Topics[0].Partitions[0].ErrorCode = kerr.UnknownServerError.Code }),
 		"a leader that always redirects":    redirectToBroker0,
 		"a leader change":                   func(c *kfake.Cluster) error { return c.MoveTopicPartition("orders", 0, 0) },
-		"a leader that is gone":             func(c *kfake.Cluster) error { return c.RemoveNode(1) },
+		"a leader that is gone": func(c *kfake.Cluster) error {
+			defer harness.KeepClosed(t, c.ListenAddrs()[1])
+			return c.RemoveNode(1)
+		},
 		"a broken connection": func(c *kfake.Cluster) error {
 			c.ControlKey(int16(kmsg.Fetch), func(kmsg.Request) (kmsg.Response, error, bool) { return nil, errors.New("restart"), true })
 			return nil
@@ -110,7 +114,7 @@ func redirectToBroker0(c *kfake.Cluster) error {
 
 func TestAReadSurvivesTheSameFailuresAsAConsumer(t *testing.T) {
 	t.Parallel()
-	for name, disturb := range disturbances() {
+	for name, disturb := range disturbances(t) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := orders(t)

@@ -353,7 +353,7 @@ func TestADeniedTopicDoesNotHideTheOthers(t *testing.T) {
 func TestAClusterThatCannotBeReachedIsAnError(t *testing.T) {
 	c, _, admin := cluster(t)
 	create(t, c, "orders", 1)
-	c.Close()
+	harness.CloseBrokers(t, c)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
 	if got, err := kafkaread.Topics(ctx, admin, "orders"); err == nil {

@@ -86,7 +86,7 @@ func orders(t *testing.T, opts ...kfake.Opt) *kfake.Cluster {
 
 func TestAStreamSurvivesTheSameFailuresAsAConsumer(t *testing.T) {
 	t.Parallel()
-	for name, disturb := range disturbances() {
+	for name, disturb := range disturbances(t) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := orders(t)

@@ -102,7 +102,10 @@ func embeddedClusters(t testing.TB, opts ...connecttest.Option) (Stage, *connect
 		Source:  strings.Join(source.ListenAddrs(), ","), Target: strings.Join(target.ListenAddrs(), ","), Connect: w.URL,
 		FlushTimeout: 300 * time.Millisecond, StartTimeout: 10 * time.Second, Patience: 20 * time.Second,
 		Compact: source.Compact,
-		Kill:    func(testing.TB) { w.Kill() },
+		Kill: func(t testing.TB) {
+			w.Kill()
+			harness.KeepClosed(t, w.URL)
+		},
 		Restart: func(t testing.TB) {
 			if err := w.Restart(t.Context()); err != nil {
 				t.Fatal(err)
