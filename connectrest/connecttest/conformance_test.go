@@ -118,7 +118,10 @@ func conform(t *testing.T, s *stage, cases []conformanceCase, sharing *sync.RWMu
 func embeddedPair(t *testing.T, version string) *stage {
 	s, w := embedded(t, connecttest.WithVersion(version), connecttest.WithOffsetFlushInterval(200*time.Millisecond))
 	s.version = version
-	s.kill = func(*testing.T) { w.Kill() }
+	s.kill = func(t *testing.T) {
+		w.Kill()
+		harness.KeepClosed(t, w.URL)
+	}
 	s.join = func() *stage {
 		// A rebalance takes a moment, and the new worker is ready in the middle of it.
 		rebalance := w.Inject(connecttest.Rebalance{Requests: connecttest.Requests{Path: "/connectors/*/config"}})

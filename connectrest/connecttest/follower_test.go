@@ -186,6 +186,7 @@ func TestLeaderComesBack(t *testing.T) {
 	}
 	f.Close()
 	f.Close() // does nothing
+	harness.KeepClosed(t, f.URL)
 	if r, err := follower.try(t.Context(), "GET", "/", nil); err == nil {
 		t.Errorf("a follower that is closed answers %s", r)
 	}

@@ -76,12 +76,14 @@ func emptyAnswer(r kmsg.Request) *kmsg.FetchResponse {
 	return resp
 }
 
+type disturbance func(*testing.T, *kfake.Cluster) error
+
 // disturbances returns the failures that a consumer of orders-0 on broker 1 survives.
-func disturbances(t *testing.T) map[string]func(*kfake.Cluster) error {
-	empty := func(change func(*kmsg.FetchResponse)) func(*kfake.Cluster) error {
-		return func(c *kfake.Cluster) error { answerEmpty(c, 2, change); return nil }
+func disturbances() map[string]disturbance {
+	empty := func(change func(*kmsg.FetchResponse)) disturbance {
+		return func(_ *testing.T, c *kfake.Cluster) error { answerEmpty(c, 2, change); return nil }
 	}
-	return map[string]func(*kfake.Cluster) error{
+	return map[string]disturbance{
 		"throttled without the partition":   empty(func(r *kmsg.FetchResponse) { r.ThrottleMillis, r.Topics = 5, nil }),
 		"throttled with an empty partition": empty(func(r *kmsg.FetchResponse) { r.ThrottleMillis = 5 }),
 		"a new leader that is catching up":  empty(func(r *kmsg.FetchResponse) { r.Topics[0].Partitions[0].HighWatermark = 5 }),
@@ -89,19 +91,23 @@ func disturbances(t *testing.T) map[string]func(*kfake.Cluster) error {
 		"an empty answer that passes":       empty(func(*kmsg.FetchResponse) {}),
 		"UNKNOWN_SERVER_ERROR":              empty(func(r *kmsg.FetchResponse) { r.Topics[0].Partitions[0].ErrorCode = kerr.UnknownServerError.Code }),
 		"a leader that always redirects":    redirectToBroker0,
-		"a leader change":                   func(c *kfake.Cluster) error { return c.MoveTopicPartition("orders", 0, 0) },
-		"a leader that is gone": func(c *kfake.Cluster) error {
-			defer harness.KeepClosed(t, c.ListenAddrs()[1])
-			return c.RemoveNode(1)
+		"a leader change":                   func(_ *testing.T, c *kfake.Cluster) error { return c.MoveTopicPartition("orders", 0, 0) },
+		"a leader that is gone": func(t *testing.T, c *kfake.Cluster) error {
+			address := c.ListenAddrs()[1]
+			if err := c.RemoveNode(1); err != nil {
+				return err
+			}
+			harness.KeepClosed(t, address)
+			return nil
 		},
-		"a broken connection": func(c *kfake.Cluster) error {
+		"a broken connection": func(_ *testing.T, c *kfake.Cluster) error {
 			c.ControlKey(int16(kmsg.Fetch), func(kmsg.Request) (kmsg.Response, error, bool) { return nil, errors.New("restart"), true })
 			return nil
 		},
 	}
 }
 
-func redirectToBroker0(c *kfake.Cluster) error {
+func redirectToBroker0(_ *testing.T, c *kfake.Cluster) error {
 	c.SetFollowers("orders", 0, []int32{0})
 	c.ControlKey(int16(kmsg.Fetch), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		c.KeepControl()
@@ -114,12 +120,12 @@ func redirectToBroker0(c *kfake.Cluster) error {
 
 func TestAReadSurvivesTheSameFailuresAsAConsumer(t *testing.T) {
 	t.Parallel()
-	for name, disturb := range disturbances(t) {
+	for name, disturb := range disturbances() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := orders(t)
 			expectAllOrders(t, connect(t, c), func() {
-				if err := disturb(c); err != nil {
+				if err := disturb(t, c); err != nil {
 					t.Error(err)
 				}
 			})

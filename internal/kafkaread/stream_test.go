@@ -86,12 +86,12 @@ func orders(t *testing.T, opts ...kfake.Opt) *kfake.Cluster {
 
 func TestAStreamSurvivesTheSameFailuresAsAConsumer(t *testing.T) {
 	t.Parallel()
-	for name, disturb := range disturbances(t) {
+	for name, disturb := range disturbances() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := orders(t)
 			streamOrders(t, c, func() {
-				if err := disturb(c); err != nil {
+				if err := disturb(t, c); err != nil {
 					t.Error(err)
 				}
 			}, nil).expectAll(t)

@@ -13,14 +13,15 @@ import (
 // gets it, such as a broker that restarts. On systems other than Linux, another program can still take it.
 func ReservePort() (port int, release func(), err error) { return reserve(0) }
 
-// ClosedAddress returns a loopback address that refuses connections until the test ends.
+// ClosedAddress returns a loopback address that refuses connections. It is reserved, as by [ReservePort],
+// until the test ends.
 func ClosedAddress(t testing.TB) string {
 	t.Helper()
 	return hold(t, 0)
 }
 
 // KeepClosed reserves the port of a server that the test has just closed, given its address or its HTTP URL.
-// Otherwise a server of another test can get that port, and answer this test's clients.
+// Otherwise a server of another test can get that port, and answer this test's clients. This works only on Linux.
 func KeepClosed(t testing.TB, address string) {
 	t.Helper()
 	parsed, err := netip.ParseAddrPort(strings.TrimPrefix(address, "http://"))
@@ -48,7 +49,7 @@ func CloseBrokers(t testing.TB, cluster Brokers) {
 
 func hold(t testing.TB, wanted int) (address string) {
 	t.Helper()
-	// A child process that is just starting still shares the socket of a closed server.
+	// This waits because a child process that is starting can briefly keep a closed server's socket open.
 	Eventually(t, func() error {
 		port, release, err := reserve(wanted)
 		if err != nil {

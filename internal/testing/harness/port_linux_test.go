@@ -12,7 +12,7 @@ func TestClosedPortsRefuseConnectionsAndStayTaken(t *testing.T) {
 	server := httptest.NewServer(nil)
 	server.Close()
 	KeepClosed(t, server.URL)
-	// The kernel treats a request for any port like one for this port without SO_REUSEADDR.
+	// If a bind without SO_REUSEADDR fails, the kernel does not hand the port out as an ephemeral port either.
 	exclusive := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error {
 		var set error
 		err := c.Control(func(fd uintptr) { set = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 0) })
