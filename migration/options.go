@@ -75,6 +75,7 @@ func WithStopTimeout(d time.Duration) Option { return func(m *Migration) { m.sto
 // interrupted start, the next Start waits for d before it concludes that the resume
 // request was never sent. A cutover also waits for d for the next partition's first copy.
 // The proof of a restart waits at most d for each rebalance of the workers to end.
+// Less than a minute also shortens the measurement of [Migration.MeasurePace], which can then miss a growing lag.
 // By default, one minute.
 func WithStartTimeout(d time.Duration) Option { return func(m *Migration) { m.startWait = d } }
 

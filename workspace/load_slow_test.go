@@ -36,7 +36,8 @@ func TestCutoverIsNotDoneWhileTheLagGrows(t *testing.T) {
 			slowDown()
 		}
 	}
-	done, err := f.open(migration.WithStartTimeout(6*time.Second)).Cutover(t.Context(), workspace.CutoverOptions{Progress: afterProof})
+	// A short start timeout would also shorten the measurement, and a small lag counts as caught up.
+	done, err := f.open().Cutover(t.Context(), workspace.CutoverOptions{Progress: afterProof})
 	f.wantError(err, migration.ErrNoProgress, "slower than the source")
 	if done.Stage != migration.StageStarted || done.Proof.Err() != nil || !done.Pace.FallsBehind {
 		t.Errorf("got the stage %q and %+v, want a passed proof, and a started connector that falls behind", done.Stage, *done.Pace)
@@ -44,6 +45,7 @@ func TestCutoverIsNotDoneWhileTheLagGrows(t *testing.T) {
 	if got := advice.Of(err); !strings.Contains(got.Fix, `"tasks.max": "2"`) || !strings.Contains(got.Next, "DryRunUpdate") {
 		t.Errorf("got the advice %+v, want more tasks and an update", got)
 	}
+	f.StopLoad()
 	slowDown().Remove()
 	done, err = f.open().Cutover(t.Context(), workspace.CutoverOptions{})
 	if err != nil || !done.Pace.CaughtUp {
