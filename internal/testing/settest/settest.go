@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -40,6 +41,9 @@ type Env struct {
 	produced map[string]int // records in each partition, by topic
 	busy     map[string]bool
 	keyed    bool
+	// sinkWrites counts the unfinished writes to the extra sinks of jobs. Each takes a round trip for one record,
+	// so on a slow machine those jobs would fall ever further behind a load that did not wait for them.
+	sinkWrites atomic.Int32
 }
 
 // Start starts the servers and the load, which end with the test.
@@ -56,6 +60,9 @@ func Start(t testing.TB, worker ...connecttest.Option) *Env {
 	t.Cleanup(load.Wait)
 	load.Go(func() {
 		for ctxtime.Sleep(t.Context(), 50*time.Millisecond) == nil {
+			if e.sinkWrites.Load() > 0 {
+				continue
+			}
 			e.mu.Lock()
 			for topic := range e.busy {
 				e.produce(topic, 1)

@@ -60,6 +60,8 @@ func (e *Env) AddJobWithSinks(topic string, more ...Sink) *flinktest.Cluster {
 	flink := e.AddJob(topic, func(c *flinktest.Config) {
 		c.MoreSources = sources
 		c.Change = func(r *kgo.Record) bool {
+			e.sinkWrites.Add(1)
+			defer e.sinkWrites.Add(-1)
 			for i, sink := range more {
 				if sink.From == r.Topic {
 					copied := &kgo.Record{Topic: sink.Topic, Partition: r.Partition, Key: r.Key, Value: r.Value, Timestamp: r.Timestamp}
