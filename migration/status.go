@@ -281,7 +281,9 @@ func (r *statusReading) statusOfPlan(facts stage.Facts) *Status {
 			s.Why = slices.Insert(s.Why, 0, p.Detail)
 		}
 	}
-	if isRolledBack := s.Stage == StageRolledBack || s.Stage == StageHandedBack; isRolledBack && s.Failure == FailureUncovered {
+	isRolledBack := s.Stage == StageRolledBack || s.Stage == StageHandedBack
+	// Canceling a rollback also continues the topic's copy.
+	if s.Failure == FailureUncovered && (isRolledBack || s.Stage == StageNoConnector && !now.CancelsRollback()) {
 		s.Next = NextStep(judge.LeftBehindStep())
 	}
 	return s

@@ -98,6 +98,21 @@ func TestStatus_RecreatesAConnectorThatWasDeletedInARollback(t *testing.T) {
 	})
 }
 
+func TestStatus_AsksAboutATopicThatARollbackLeftBehindAfterTheConnectorIsDeleted(t *testing.T) {
+	afterCutover(t, func(l *life) {
+		c := l.files()
+		c.topics = toggled(c.topics, "refunds")
+		l.commit(c)
+		l.visit()
+		if !l.beginRollback() || !l.finishRollback() || !l.returned {
+			l.t.Fatal("the topics were not returned to the old job")
+		}
+		l.must(l.connect.Delete(l.ctx, connector))
+		l.pass()
+		l.wantProblem("the old job does not read refunds")
+	})
+}
+
 func TestStatus_WaitsForARollbackToStopTheConnector(t *testing.T) {
 	afterCutover(t, func(l *life) {
 		rebalance := l.worker.Inject(connecttest.Rebalance{Requests: connecttest.Requests{Path: "/connectors/copy/stop"}})
