@@ -281,12 +281,18 @@ func (r *statusReading) statusOfPlan(facts stage.Facts) *Status {
 			s.Why = slices.Insert(s.Why, 0, p.Detail)
 		}
 	}
-	isRolledBack := s.Stage == StageRolledBack || s.Stage == StageHandedBack
-	// Canceling a rollback also continues the topic's copy.
-	if s.Failure == FailureUncovered && (isRolledBack || s.Stage == StageNoConnector && !now.CancelsRollback()) {
+	if s.Failure == FailureUncovered && r.hasNoUrgentStep(s.Stage) {
 		s.Next = NextStep(judge.LeftBehindStep())
 	}
 	return s
+}
+
+// hasNoUrgentStep reports whether a topic that a rollback has left without a copy can be dealt with first. It needs a verdict.
+func (r *statusReading) hasNoUrgentStep(now Stage) bool {
+	if now == StageNoConnector {
+		return !r.verdict.CancelsRollback() && !r.past.StopIsNew
+	}
+	return now == StageRolledBack || now == StageHandedBack
 }
 
 // A statusReading is one view of the journal, with the live state that was read after it.

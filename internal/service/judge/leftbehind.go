@@ -9,9 +9,11 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 )
 
-// judgeLeftBehind adds a problem for each such topic, until a connector copies it or a waiver ends its copy. A pause has more urgent steps.
+// judgeLeftBehind adds a problem for each such topic, until a connector copies it or a waiver ends its copy.
+// A pause has more urgent steps, and so has a connector that runs although it is out of service.
 func judgeLeftBehind(s *service.Snapshot, f *Facts) {
-	if !f.Managed && f.Copier == Nothing {
+	hasUrgentStep := f.Copier == Nothing || runs(f.Connector)
+	if !f.Managed && hasUrgentStep {
 		return
 	}
 	for name, t := range collect.InOrder(s.Record.Topics) {

@@ -98,19 +98,41 @@ func TestStatus_RecreatesAConnectorThatWasDeletedInARollback(t *testing.T) {
 	})
 }
 
-func TestStatus_AsksAboutATopicThatARollbackLeftBehindAfterTheConnectorIsDeleted(t *testing.T) {
-	afterCutover(t, func(l *life) {
-		c := l.files()
-		c.topics = toggled(c.topics, "refunds")
-		l.commit(c)
-		l.visit()
-		if !l.beginRollback() || !l.finishRollback() || !l.returned {
+func TestStatus_OrdersTheStepsForATopicThatARollbackLeftBehind(t *testing.T) {
+	finish := func(l *life) {
+		if !l.finishRollback() || !l.returned {
 			l.t.Fatal("the topics were not returned to the old job")
 		}
-		l.must(l.connect.Delete(l.ctx, connector))
-		l.pass()
-		l.wantProblem("the old job does not read refunds")
-	})
+	}
+	remove := func(l *life) { l.must(l.connect.Delete(l.ctx, connector)) }
+	restartJob := func(l *life) { l.restartOldJob() }
+	for name, c := range map[string]struct {
+		events []func(*life)
+		exit   int
+		next   string
+	}{
+		"the connector is deleted":               {[]func(*life){finish, remove}, migration.ExitNotProven, "status"},
+		"the connector is resumed":               {[]func(*life){finish, (*life).resumeByHand}, migration.ExitDrift, "rollback"},
+		"the connector is deleted in a rollback": {[]func(*life){remove, restartJob}, migration.ExitNotProven, "update --dry-run --cancel-rollback"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			afterCutover(t, func(l *life) {
+				files := l.files()
+				files.topics = toggled(files.topics, "refunds")
+				l.commit(files)
+				l.visit()
+				l.beginRollback()
+				for _, happen := range c.events {
+					happen(l)
+				}
+				l.pass()
+				s := l.status()
+				if exit, next := migration.ExitStatus(s.Err()), strings.Join(s.Next.Command, " "); exit != c.exit || next != c.next {
+					l.t.Fatalf("the status is %d with the next step %q, want %d and %q", exit, next, c.exit, c.next)
+				}
+			})
+		})
+	}
 }
 
 func TestStatus_WaitsForARollbackToStopTheConnector(t *testing.T) {
