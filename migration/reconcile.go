@@ -449,6 +449,7 @@ func (r *reconciler) recordStart(ctx context.Context) error {
 		Act: journal.OpStart, Phase: journal.PhaseDone, Plan: r.plan.Digest, Approved: r.approvedBy, Draft: r.approvedDraft, SetDigest: r.setDigest,
 		Ends: targetEnds(r.plan, r.seen), Lag: lagBeforeStart(r.plan, measured),
 		Baseline: r.prior.baseline, OtherTopics: otherTopics(r.plan, r.observer.facts), Config: connector.Config.Redacted(),
+		TargetIDs: targetIDs(r.plan, r.observer.facts),
 	}
 	if e.Baseline == nil {
 		e.Baseline = r.m.baseline(ctx, r.plan)
@@ -479,6 +480,20 @@ func targetEnds(plan *offsetmap.Plan, seen engine.Observed) []journal.PartitionE
 		ends = append(ends, journal.PartitionEnd{TopicPartition: r.TopicPartition, End: measured[r.TopicPartition].TargetEnd})
 	}
 	return ends
+}
+
+// targetIDs returns the observed ids of the plan's target topics, by source topic. Brokers before Kafka 2.8 have none.
+func targetIDs(plan *offsetmap.Plan, facts preflight.Facts) map[string]offsetmap.TopicID {
+	ids := map[string]offsetmap.TopicID{}
+	for _, r := range plan.Body.Rows {
+		if id := valueOf(facts.Target).Topics[r.TargetTopic].ID; id != (offsetmap.TopicID{}) {
+			ids[r.Topic] = id
+		}
+	}
+	if len(ids) == 0 {
+		return nil // an empty map is read back as nil
+	}
+	return ids
 }
 
 func (r *reconciler) resume(ctx context.Context, waived []offsetmap.Finding) error {

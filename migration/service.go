@@ -276,6 +276,7 @@ func (m *Migration) recordOf(plan *offsetmap.Plan, past *history.View, h *histor
 		t := r.Topics[row.Topic]
 		if t.Adopted {
 			t = statetopic.Topic{Target: row.TargetTopic, ID: row.TopicID, Start: map[int32]statetopic.Position{}, LatestValues: compacted[row.TargetTopic]}
+			t.TargetID = h.TargetIDs[row.Topic]
 		}
 		t.Shared = t.Shared || sharing.Allows(plan.Body.Acceptances, row.TargetTopic) || engine.MayMove(plan, row.TopicPartition.String())
 		source, _ := row.Next.Value()
@@ -380,26 +381,45 @@ func (m *Migration) catchUp(ctx context.Context, plan *offsetmap.Plan) {
 	m.journalRevision(ctx, plan, h, r)
 }
 
-// journalRepair records a repair from elsewhere that has followed a failed proof of the plan. The
-// failure would otherwise count again if the state topic is lost or denied.
+// journalRepair records a repair from elsewhere, if it has fixed a failed proof of the plan or a recreated
+// target. Otherwise that fault would count again if the state topic is lost or denied.
 func (m *Migration) journalRepair(ctx context.Context, plan *offsetmap.Plan, r statetopic.Record) {
 	if plan == nil || r.Origin != plan.Digest || r.RepairedAt.IsZero() {
 		return
 	}
 	past := m.readJournal(ctx)
-	if h := past.Plan(plan.Digest); isCopying(past, plan) && h.Updating == nil && len(h.Proofs.RepairedBy(r.RepairedAt)) > 0 {
+	h := past.Plan(plan.Digest)
+	endsFault := len(h.Proofs.RepairedBy(r.RepairedAt)) > 0 || len(changedTargetIDs(h, r)) > 0
+	if isCopying(past, plan) && h.Updating == nil && endsFault {
 		m.journalRevision(ctx, plan, h, r)
 	}
 }
 
-// journalRevision records the last update of a record, unless the journal has it.
+// changedTargetIDs returns the ids of the target topics in a record that differ from the journal's.
+func changedTargetIDs(h *history.Plan, r statetopic.Record) map[string]offsetmap.TopicID {
+	changed := map[string]offsetmap.TopicID{}
+	for name, id := range h.TargetIDs {
+		if t, found := r.Topics[name]; found && !t.Adopted && t.TargetID != id {
+			changed[name] = t.TargetID
+		}
+	}
+	return changed
+}
+
+// journalRevision records the last update of a record and the new ids of its target topics, unless the journal has them.
 func (m *Migration) journalRevision(ctx context.Context, plan *offsetmap.Plan, h *history.Plan, r statetopic.Record) {
-	if isKnown := h.Update != nil && h.Update.Draft == r.Revision; isKnown || r.Revision == "" || r.Pending != nil {
+	isKnown, targetIDs := h.Update != nil && h.Update.Draft == r.Revision, changedTargetIDs(h, r)
+	hasNews := !isKnown || len(targetIDs) > 0
+	if !hasNews || r.Revision == "" || r.Pending != nil {
 		return
 	}
 	e := journal.Entry{
 		Act: journal.OpUpdate, Draft: r.Revision, Config: r.Config, ConfigDigest: r.ConfigDigest, PreviousConfig: h.Config,
 		Detail: "made from another directory", Request: m.changeRequest("/config"), Supersedes: h.Proofs.RepairedBy(r.RepairedAt),
+		TargetIDs: targetIDs,
+	}
+	if isKnown {
+		e.Detail = "a target topic has a new id"
 	}
 	for name, t := range collect.InOrder(r.Topics) {
 		if t.Epoch != plan.Digest && !accountedTopics(plan)[name] && !slices.Contains(h.AddedTopics, name) {

@@ -287,12 +287,12 @@ func (r *statusReading) statusOfPlan(facts stage.Facts) *Status {
 	return s
 }
 
-// hasNoUrgentStep reports whether a topic that a rollback has left without a copy can be dealt with first. It needs a verdict.
-func (r *statusReading) hasNoUrgentStep(now Stage) bool {
-	if now == StageNoConnector {
+// hasNoUrgentStep reports whether a topic that a rollback has left without a copy can be dealt with first. The verdict must not be nil.
+func (r *statusReading) hasNoUrgentStep(current Stage) bool {
+	if current == StageNoConnector {
 		return !r.verdict.CancelsRollback() && !r.past.StopIsNew
 	}
-	return now == StageRolledBack || now == StageHandedBack
+	return current == StageRolledBack || current == StageHandedBack
 }
 
 // A statusReading is one view of the journal, with the live state that was read after it.

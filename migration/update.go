@@ -171,7 +171,7 @@ func (m *Migration) update(ctx context.Context, plan *offsetmap.Plan, req update
 			m.catchUp(ctx, plan)
 		}
 		_, err := run(ctx)
-		if plan != nil && req.CancelRollback {
+		if plan != nil && (req.CancelRollback || req.Repair) {
 			m.catchUp(ctx, plan)
 		}
 		return result, err

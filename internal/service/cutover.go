@@ -117,7 +117,8 @@ func withOrigin(stored, known statetopic.Record) statetopic.Record {
 	stored.Topics = maps.Clone(stored.Topics)
 	for name, topic := range known.Topics {
 		if adopted := stored.Topics[name]; adopted.Adopted && adopted.Start == nil && !topic.Adopted {
-			topic.Removed, topic.Ends, topic.TargetID = adopted.Removed, adopted.Ends, adopted.TargetID
+			topic.Removed, topic.Ends = adopted.Removed, adopted.Ends
+			topic.TargetID = cmp.Or(topic.TargetID, adopted.TargetID)
 			topic.ExistedAtRemoval = adopted.ExistedAtRemoval
 			stored.Topics[name] = topic
 		}

@@ -78,6 +78,9 @@ type Entry struct {
 	// OtherTopics is set by a start. It has the number of partitions of each source topic
 	// that the plan does not have, by topic id. An update has the same for the topics that it adds.
 	OtherTopics map[string]int `json:"otherTopics,omitempty"`
+	// TargetIDs is set by a start. It has the id of each target topic, by the name of its source topic.
+	// After a repair, an update has the ids that have changed. An id is zero if it is no longer known.
+	TargetIDs map[string]offsetmap.TopicID `json:"targetIds,omitempty"`
 	// Duplicates and Supersedes are set by a watch that found every record. Duplicates is the
 	// number that was counted, or that an acknowledge-duplicates allows. Supersedes has the
 	// File of each failed or unprovable proof whose records were all compared again.

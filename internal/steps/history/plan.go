@@ -38,6 +38,8 @@ type Plan struct {
 	Config, FirstConfig map[string]string
 	// OtherTopics is [journal.Entry.OtherTopics] of the start and of the updates.
 	OtherTopics map[string]int
+	// TargetIDs is [journal.Entry.TargetIDs] of the start, with the changes of the updates.
+	TargetIDs map[string]offsetmap.TopicID
 
 	// DeletedTopics lists the topics that a rollback has left out, because the source had deleted them.
 	DeletedTopics []string
@@ -64,7 +66,7 @@ func (v *View) EarlierHistories(earlier []offsetmap.EarlierPlan) map[string]engi
 func (v *View) Plan(digest string) *Plan {
 	r := replay{digest: digest, progress: progressRecord{}, includesPlan: map[string]bool{}}
 	r.Proofs = newProofs()
-	r.OtherTopics = map[string]int{}
+	r.OtherTopics, r.TargetIDs = map[string]int{}, map[string]offsetmap.TopicID{}
 	for _, e := range v.own {
 		r.addConnectorEntry(e)
 		if e.Plan == digest {
@@ -181,6 +183,7 @@ func (r *replay) addOwnEntry(e *journal.Entry) {
 			r.Start, r.StartEnds = e, EndsOf(e.Ends)
 			r.Config, r.FirstConfig = e.Config, e.Config
 			maps.Copy(r.OtherTopics, e.OtherTopics)
+			maps.Copy(r.TargetIDs, e.TargetIDs)
 		}
 	case journal.OpUpdate:
 		r.addUpdate(e)
@@ -221,6 +224,7 @@ func (r *replay) addOwnEntry(e *journal.Entry) {
 func (r *replay) addUpdate(e *journal.Entry) {
 	r.AddedTopics = append(r.AddedTopics, e.Topics...)
 	maps.Copy(r.OtherTopics, e.OtherTopics)
+	maps.Copy(r.TargetIDs, e.TargetIDs)
 	if r.FirstConfig == nil {
 		r.FirstConfig = e.PreviousConfig
 	}

@@ -144,6 +144,36 @@ func TestWatcher_AdoptsAgainAfterLostState(t *testing.T) {
 	})
 }
 
+func TestStatus_KnowsARecreatedTargetFromTheJournal(t *testing.T) {
+	for name, c := range map[string]struct {
+		repair      func(*life)
+		isRecreated bool
+	}{
+		"not repaired": {func(*life) {}, true},
+		"the repair is killed": {func(l *life) {
+			_ = l.update(migration.UpdateOptions{Repair: true}, &process{killAfterWrites: 2, onKill: func() {}})
+		}, true},
+		"repaired":                      {(*life).visit, false},
+		"repaired in another directory": {func(l *life) { l.inClone(l.visit); l.must(l.watchAlone()) }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			afterCutover(t, func(l *life) {
+				l.noteRecreated("orders")
+				l.must(l.target.DeleteTopic("orders"))
+				l.must(l.target.CreateTopic("orders", l.width("orders"), nil))
+				l.write("orders", 20) // the new log is longer than the old one was at the start
+				l.pass()
+				c.repair(l)
+				l.loseStateTopic()
+				l.noteStateLost()
+				if why := strings.Join(l.status().Why, "; "); strings.Contains(why, "orders was recreated") != c.isRecreated {
+					l.t.Fatalf("got %q, want a recreated topic: %t", why, c.isRecreated)
+				}
+			})
+		})
+	}
+}
+
 func TestWatch_DoesNotProveATargetThatWasLostWithItsState(t *testing.T) {
 	for start, seed := range variants(startsWithoutAdoption) {
 		t.Run(start, func(t *testing.T) {
