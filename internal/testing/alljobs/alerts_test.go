@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // A prometheus scrapes the watching process every second, and evaluates the rules as often.
@@ -36,7 +38,7 @@ rule_files: [%q, %q]
 scrape_configs:
   - {job_name: watch, static_configs: [{targets: [%q]}]}
 `, filepath.Join(rules, "recording.rules.yaml"), filepath.Join(rules, "alerts.rules.yaml"), target), 0o600))
-	address := freeAddress(t)
+	address := harness.ClosedAddress(t)
 	startDaemon(t, func(ctx context.Context) *exec.Cmd {
 		return exec.CommandContext(ctx, "prometheus", "--log.level=warn", "--config.file="+config, "--storage.tsdb.path="+dir, "--web.listen-address="+address)
 	})

@@ -19,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -121,7 +122,7 @@ func startSite(t *testing.T, brokers int) *site {
 
 // newSite starts the servers, and allows their users to do everything with the source topics.
 func newSite(t *testing.T, o lab.Options) *site {
-	s := &site{stage: newStage(t, o), metrics: freeAddress(t), flink: map[string]*flinktest.Cluster{}}
+	s := &site{stage: newStage(t, o), metrics: harness.ClosedAddress(t), flink: map[string]*flinktest.Cluster{}}
 	var err error
 	s.connect, err = connectrest.New(s.Worker.RESTURL)
 	must(t, err)

@@ -8,7 +8,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -99,14 +98,6 @@ func get[T any](t testing.TB, url string) T {
 	return decode[T](t, body)
 }
 
-func freeAddress(t testing.TB) string {
-	t.Helper()
-	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	must(t, err)
-	defer l.Close()
-	return l.Addr().String()
-}
-
 // A daemon is a process that runs until it is stopped or the test ends.
 type daemon struct {
 	pid    int
@@ -162,7 +153,7 @@ func (d *daemon) running() bool {
 // watch starts watch --follow on a directory, and returns the address of its metrics.
 func (s *stage) watch(dir string, every time.Duration) (*daemon, string) {
 	s.T.Helper()
-	address := freeAddress(s.T)
+	address := harness.ClosedAddress(s.T)
 	return s.watchAt(address, dir, every), address
 }
 

@@ -14,7 +14,7 @@ import (
 func ReservePort() (port int, release func(), err error) { return reserve(0) }
 
 // ClosedAddress returns a loopback address that refuses connections. It is reserved, as by [ReservePort],
-// until the test ends.
+// until the test ends, so the test can start a server on it at any time.
 func ClosedAddress(t testing.TB) string {
 	t.Helper()
 	return hold(t, 0)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -15,6 +14,8 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 	"github.com/testcontainers/testcontainers-go/network"
 	"github.com/testcontainers/testcontainers-go/wait"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // Worker is a worker in a container.
@@ -34,14 +35,14 @@ func (s *Environment) StartWorker(t testing.TB, name string, env map[string]stri
 	all := s.Env()
 	maps.Copy(all, env)
 	// Docker would give a container that is started again other ports.
-	rest, metrics := FreePort(t), FreePort(t)
+	rest, metrics := harness.ClosedAddress(t), harness.ClosedAddress(t)
 	c, err := testcontainers.Run(ctx, s.Images.MM2, append([]testcontainers.ContainerCustomizer{
 		network.WithNetwork([]string{name}, s.network),
 		testcontainers.WithEnv(all),
 		Restricted,
 		// What the Downward API does in Kubernetes. It execs, so the worker is process 1 here too.
 		testcontainers.WithEntrypoint("/bin/bash", "-c", "export POD_IP=$(hostname -i) && exec /opt/mm2/bin/docker-entrypoint.sh"),
-		testcontainers.WithExposedPorts(fmt.Sprintf("127.0.0.1:%d:%s", rest, RESTPort), fmt.Sprintf("127.0.0.1:%d:%s", metrics, MetricsPort)),
+		testcontainers.WithExposedPorts(rest+":"+RESTPort, metrics+":"+MetricsPort),
 		// GET / answers before the worker has joined its group.
 		testcontainers.WithWaitStrategyAndDeadline(ready,
 			wait.ForHTTP("/connectors").WithPort(RESTPort).WithStartupTimeout(ready).WithPollInterval(200*time.Millisecond)),
@@ -50,7 +51,7 @@ func (s *Environment) StartWorker(t testing.TB, name string, env map[string]stri
 	if err != nil {
 		t.Fatalf("worker %s: %v", name, err)
 	}
-	return &Worker{Container: c, URL: fmt.Sprintf("http://127.0.0.1:%d", rest), Metrics: fmt.Sprintf("http://127.0.0.1:%d/metrics", metrics)}
+	return &Worker{Container: c, URL: "http://" + rest, Metrics: "http://" + metrics + "/metrics"}
 }
 
 // Properties gives a worker the image's properties file with some settings changed.
@@ -114,16 +115,4 @@ func restrict(c *container.HostConfig) {
 	c.Tmpfs = map[string]string{"/tmp": "exec"}
 	c.CapDrop = []string{"ALL"}
 	c.SecurityOpt = []string{"no-new-privileges"}
-}
-
-// FreePort returns an unused port of the loopback address.
-func FreePort(t testing.TB) int {
-	t.Helper()
-	var listen net.ListenConfig
-	l, err := listen.Listen(t.Context(), "tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close() //nolint:errcheck // the port is what was wanted
-	return l.Addr().(*net.TCPAddr).Port
 }

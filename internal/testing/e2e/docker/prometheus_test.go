@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/testing/e2e/containers"
+	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 )
 
 // prometheus is a real one, which scrapes a worker every five seconds and keeps the rules of examples/monitoring.
@@ -41,7 +41,7 @@ scrape_configs:
 	if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	address := fmt.Sprintf("127.0.0.1:%d", containers.FreePort(t))
+	address := harness.ClosedAddress(t)
 	log, err := os.Create(filepath.Join(dir, "log"))
 	if err != nil {
 		t.Fatal(err)
