@@ -120,13 +120,10 @@ linters:
   exclusions:
     rules:
       - path: _test\.go
-        linters: [errcheck, gosec, forbidigo, noctx, unparam]
+        linters: [errcheck, errchkjson, gosec, forbidigo, noctx, unparam]
       - path: _test\.go
         linters: [revive]
         text: "^(exported|package-comments)"
-      # The linter does not know this directive of Go 1.26.
-      - linters: [gocheckcompilerdirectives]
-        text: //go:fix
       # These names are deprecated so that the documentation folds them away. Our own packages still need them.
       - linters: [staticcheck]
         text: "SA1019: .* It only joins the packages of this module"
@@ -142,6 +139,7 @@ linters:
         text: G(204|702|703)
 
 issues:
+  max-issues-per-linter: 0
   max-same-issues: 0
 
 formatters:

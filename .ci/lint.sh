@@ -3,7 +3,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 golangci=$(.ci/tool.sh golangci-lint)
-gofumpt=$(GOTOOLCHAIN=$(.ci/release-go.sh) .ci/tool.sh gofumpt) # with govulncheck, so that they share what they import
+gofumpt=$(.ci/tool.sh gofumpt)
 failed=()
 
 # check NAME COMMAND...: run it and remember if it fails.

@@ -53,7 +53,6 @@ for target in "${targets[@]}"; do
   done
   grep -q 'pkg:golang/github.com/twmb/franz-go@' "$archive.sbom.json" || fail "the SBOM of $archive does not list the Go modules"
   [[ $(go version -m flinkmm2_"$target"*/flinkmm2*) == *CGO_ENABLED=0* ]] || fail "the binary for $target was built with cgo"
-  [[ $(go version flinkmm2_"$target"*/flinkmm2*) == *": $(../.ci/release-go.sh)" ]] || fail "the binary for $target was built by another Go than $config names"
 done
 tar -xzf "flinkmm2_${version}_$host.tar.gz" -C "$work"
 for file in LICENSE THIRD_PARTY_LICENSES migration.sample.yaml runbook man/man1/flinkmm2{,-start}.1 completions/{flinkmm2.bash,_flinkmm2,flinkmm2.fish}; do

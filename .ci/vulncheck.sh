@@ -1,13 +1,11 @@
 #!/usr/bin/env bash
 # vulncheck.sh [live]: fail if any module, its tests included, imports a package with a known vulnerability that
-# .ci/vulnerabilities.txt does not excuse. The standard library is that of the Go which builds releases. Where the live
+# .ci/vulnerabilities.txt does not excuse. The standard library of the installed Go is checked too. Where the live
 # database cannot be reached, its newest copy at the module proxy is used; "live" forbids that.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 [ "${1:-live}" = live ] || { echo "usage: vulncheck.sh [live]" >&2; exit 2; }
 excused=.ci/vulnerabilities.txt
-GOTOOLCHAIN=$(.ci/release-go.sh)
-export GOTOOLCHAIN
 govulncheck=("$(.ci/tool.sh govulncheck)" -scan package -test -tags "slow,e2e")
 
 if (($# == 0)) && [[ $("${govulncheck[@]}" ./offsetmap 2>&1) == *'fetching vulnerabilities'* ]]; then

@@ -5,8 +5,6 @@ project_name: flinkmm2
 env:
   # Docker's legacy builder cannot copy between stages of different architectures.
   - DOCKER_BUILDKIT=1
-  # The standard library is part of the binary. Raise this when .ci/vulncheck.sh finds something in it.
-  - GOTOOLCHAIN=go1.27.3
 
 before:
   hooks:

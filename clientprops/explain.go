@@ -59,7 +59,7 @@ func (p Props) Explain(err error) string {
 			"ssl.keystore.* must contain one that the broker trusts; otherwise check ssl.enabled.protocols"
 	case strings.Contains(err.Error(), "appear to be a tls alert"): // which has no type in franz-go
 		return fmt.Sprintf("the listener uses TLS: security.protocol is %s, but the listener uses SSL or SASL_SSL", p.Protocol())
-	case errors.As(err, &first):
+	case errors.As(err, &first) && !strings.Contains(err.Error(), "is restarting"): // then the same settings have worked before
 		return p.explainClosed()
 	default:
 		return ""

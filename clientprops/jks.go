@@ -2,10 +2,12 @@ package clientprops
 
 import (
 	"bytes"
+	"crypto/sha1" //nolint:gosec // the format prescribes it
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 	"golang.org/x/crypto/cryptobyte"
@@ -14,23 +16,25 @@ import (
 // loadJKS checks the store's digest only if there is a password, as Java does.
 func loadJKS(data []byte, password string, hasPassword bool) (keystore.KeyStore, error) {
 	store := keystore.New(keystore.WithOrderedAliases(), keystore.WithCaseExactAliases())
-	if !wholeJKS(data) {
+	content, whole := contentOfJKS(data)
+	if !whole {
 		return store, errors.New("the JKS store is truncated or damaged")
 	}
+	if !hasPassword { // keystore-go always checks the digest, so it gets that of the empty password
+		digest := sha1.Sum(slices.Concat([]byte("Mighty Aphrodite"), content)) //nolint:gosec // the format prescribes it
+		data = slices.Concat(content, digest[:])
+	}
 	err := store.Load(bytes.NewReader(data), []byte(password))
-	if err != nil && err.Error() == "got invalid digest" { // keystore-go has no name for it, and has read every entry by then
-		if !hasPassword {
-			return store, nil
-		}
+	if err != nil && err.Error() == "got invalid digest" { // keystore-go has no name for it
 		return store, errWrongPassword
 	}
 	return store, storeError(err, hasPassword)
 }
 
-// wholeJKS reports whether every length in a store fits into the file. keystore-go allocates
-// whatever a length says, which for a damaged store is gigabytes.
-func wholeJKS(s cryptobyte.String) bool {
-	const keyEntry, timestamp, digest = 1, 8, 20
+// contentOfJKS returns the bytes before a store's digest, and whether they and the digest are complete.
+func contentOfJKS(data []byte) (content []byte, whole bool) {
+	const keyEntry, timestamp = 1, 8
+	s := cryptobyte.String(data)
 	var version, entries, tag, size uint32
 	var name cryptobyte.String
 	blob := func() bool { return s.ReadUint32(&size) && s.Skip(int(size)) }
@@ -43,7 +47,7 @@ func wholeJKS(s cryptobyte.String) bool {
 			ok = (version == 1 || s.ReadUint16LengthPrefixed(&name)) && blob()
 		}
 	}
-	return ok && s.Skip(digest)
+	return data[:len(data)-len(s)], ok && len(s) >= sha1.Size
 }
 
 // trustedInJKS returns what Java trusts: the trusted entries, and each key's own certificate.

@@ -69,7 +69,7 @@ func (r *reader) tls() *tls.Config {
 // withoutHostName verifies the certificate chain but not the host name.
 func withoutHostName(config *tls.Config) {
 	roots := config.RootCAs
-	config.InsecureSkipVerify = true // verified below, except for the host name
+	config.InsecureSkipVerify = true //nolint:gosec // verified below, except for the host name
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		if len(state.PeerCertificates) == 0 {
 			return errors.New("the broker presented no certificate")

@@ -468,3 +468,16 @@ func TestMissingRecordsAreExported(t *testing.T) {
 		}
 	})
 }
+
+func TestARecordAfterTheYear9999IsExported(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		late := orders(1, 2)
+		late[0].Timestamp = time.UnixMilli(1_800_000_000_000_000) // microseconds, given as milliseconds
+		o := options(start(t, 1).write(orders(0, 1), late, orders(2, 3)), start(t, 1).write(orders(0, 1), orders(2, 3)))
+		var file bytes.Buffer
+		n, err := run(t, o, compare.Failed).WriteMissing(t.Context(), &file, o.Source)
+		if err != nil || n != 1 || !bytes.Contains(file.Bytes(), []byte(`"timestamp":"59009-`)) {
+			t.Errorf("%d records were exported, with the error %v:\n%s", n, err, &file)
+		}
+	})
+}

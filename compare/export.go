@@ -19,13 +19,13 @@ import (
 
 // exported is one line of an export.
 type exported struct {
-	Topic     string    `json:"topic"`
-	Partition int32     `json:"partition"`
-	Offset    int64     `json:"offset"`
-	Timestamp time.Time `json:"timestamp"`
-	Key       []byte    `json:"key"`
-	Value     []byte    `json:"value"`
-	Headers   []header  `json:"headers"`
+	Topic     string   `json:"topic"`
+	Partition int32    `json:"partition"`
+	Offset    int64    `json:"offset"`
+	Timestamp string   `json:"timestamp"` // a time.Time cannot be encoded after the year 9999
+	Key       []byte   `json:"key"`
+	Value     []byte   `json:"value"`
+	Headers   []header `json:"headers"`
 }
 
 type header struct {
@@ -93,7 +93,7 @@ func (e *exporter) write(ctx context.Context, tp offsetmap.TopicPartition, runs 
 			if r.Offset < near[0].From {
 				return true
 			}
-			line := exported{r.Topic, r.Partition, r.Offset, r.Timestamp.UTC(), r.Key, r.Value, make([]header, len(r.Headers))}
+			line := exported{r.Topic, r.Partition, r.Offset, r.Timestamp.UTC().Format(time.RFC3339Nano), r.Key, r.Value, make([]header, len(r.Headers))}
 			for i, h := range r.Headers {
 				line.Headers[i] = header(h)
 			}

@@ -147,10 +147,10 @@ func (m *Migration) update(ctx context.Context, plan *offsetmap.Plan, req update
 	if err := m.checkOptionalPlan(plan); err != nil {
 		return result, prefixed("update", hint.Blocked(err))
 	}
-	run := func(ctx context.Context) (*Update, error) {
+	run := func(ctx context.Context) error {
 		past := m.readJournal(ctx)
 		if past.Err != nil {
-			return result, past.Err
+			return past.Err
 		}
 		if plan != nil && isCopying(past, plan) {
 			req.Around = m.journalUpdate(plan, past, req.By)
@@ -160,17 +160,17 @@ func (m *Migration) update(ctx context.Context, plan *offsetmap.Plan, req update
 		c.Waivers = append(c.Waivers, waivers...)
 		u, err := update.Run(ctx, c, req)
 		result = m.updateOf(u)
-		return result, err
+		return err
 	}
 	if req.Approve == nil && !req.Unattended {
-		_, err := run(ctx)
+		err := run(ctx)
 		return result, prefixed("update", err)
 	}
 	_, err := lockedStep(ctx, m, "update", plan, func(ctx context.Context) (*Update, error) {
 		if plan != nil {
 			m.catchUp(ctx, plan)
 		}
-		_, err := run(ctx)
+		err := run(ctx)
 		if plan != nil && (req.CancelRollback || req.Repair) {
 			m.catchUp(ctx, plan)
 		}

@@ -58,8 +58,7 @@
 // HDFS is tested against Hadoop's minicluster, with HA and Kerberos. S3 is tested against
 // MinIO. The cloud stores themselves and their logins are tested only against local mocks.
 //
-// An hdfs location cannot be in an encryption zone or erasure-coded, and data in transit
-// can be protected only with AES. A request to a Kerberos KDC
+// An hdfs location cannot be in an encryption zone or erasure-coded. A request to a Kerberos KDC
 // ends by its own timeout, not with the context.
 //
 // WriteSavepoint checks that a file is missing, and then writes it. These are two requests, because

@@ -162,7 +162,7 @@ func (b *gcsBucket) list(ctx context.Context, key string, limit int) ([]object, 
 }
 
 func (b *gcsBucket) put(ctx context.Context, key string, content []byte) error {
-	u := b.base.JoinPath("upload/storage/v1/b", b.name, "o")
+	u := b.base.JoinPath("upload/storage/v1/b", url.PathEscape(b.name), "o")
 	u.RawQuery = "uploadType=media&name=" + url.QueryEscape(key)
 	return b.rest.write(ctx, http.MethodPost, u, http.Header{}, content)
 }

@@ -261,7 +261,7 @@ func (h *hdfsCluster) connectAs(ctx context.Context, address, principal string) 
 var refusedConnection = regexp.MustCompile(`unexpected sequence number|broken pipe|connection reset`)
 
 // checkRPCPort makes sure that a Hadoop RPC server listens at an address. The client would take the
-// first bytes of any other reply, such as "HTTP", for a length, and allocate that many bytes.
+// first bytes of any other reply, such as "HTTP", for a length, and report only that it is too large.
 func checkRPCPort(ctx context.Context, dial func(context.Context, string, string) (net.Conn, error), address string) error {
 	conn, err := dial(ctx, "tcp", address)
 	if err != nil {
@@ -346,11 +346,14 @@ func (h *hdfsCluster) open(ctx context.Context, o object, offset, _ int64) (io.R
 	var f *hdfs.FileReader
 	var first [1]byte
 	err := h.do(ctx, func(c *hdfs.Client) (err error) {
+		if err := checkPlain(c, "/"+o.key); err != nil {
+			return err
+		}
 		if f, err = c.Open("/" + o.key); err != nil {
 			return err
 		}
-		if err := readable(o, f.Stat()); err != nil {
-			return err
+		if hdfsObject(o.key, f.Stat()).version != o.version {
+			return errReplaced
 		}
 		// The first read asks the NameNode for the blocks, and checks the permission.
 		_, err = f.ReadAt(first[:], offset)
@@ -358,16 +361,8 @@ func (h *hdfsCluster) open(ctx context.Context, o object, offset, _ int64) (io.R
 			return nil
 		}
 		_ = f.Close()
-		if e, ok := errors.AsType[rpcError](err); ok && strings.HasSuffix(e.Exception(), ".AccessControlException") {
-			return fs.ErrPermission
-		}
 		if isDialError(err) {
 			return fmt.Errorf("no DataNode can be reached: %w; check dfs.client.use.datanode.hostname and the firewall", err)
-		}
-		// The client loses bytes between the frames of SASL, which AES does not use.
-		p := h.options.DataTransferProtection
-		if withoutAES := p == "privacy" && h.conf.get("dfs.encrypt.data.transfer.cipher.suites") == ""; withoutAES || p == "integrity" {
-			return fmt.Errorf("%w: the data may be protected (dfs.data.transfer.protection: %s) without AES%s", err, p, readInstead)
 		}
 		return err
 	})
@@ -382,6 +377,9 @@ func (h *hdfsCluster) put(ctx context.Context, key string, content []byte) error
 	partial := name + partialSuffix
 	return h.do(ctx, func(c *hdfs.Client) error {
 		if err := c.MkdirAll(path.Dir(name), 0o755); err != nil { // Flink usually runs as another user
+			return err
+		}
+		if err := checkPlain(c, path.Dir(name)); err != nil {
 			return err
 		}
 		_ = c.Remove(partial) // an interrupted attempt may have left it
@@ -402,20 +400,25 @@ func (h *hdfsCluster) put(ctx context.Context, key string, content []byte) error
 	})
 }
 
-const readInstead = ", which this client cannot read: make a local copy with `hdfs dfs -get`, or use webhdfs://"
-
-// readable refuses the files of which the client would return wrong bytes.
-func readable(o object, info fs.FileInfo) error {
+// checkPlain refuses a file or a directory that is erasure-coded or in an encryption zone. For the
+// key of a zone, the client would call a KMS without the caller's dialer and context.
+func checkPlain(c *hdfs.Client, name string) error {
+	const advice = ", which this client does not support: use webhdfs://, or copy it with `hdfs dfs -get` or `-put`"
+	info, err := c.Stat(name)
+	if err != nil {
+		return err
+	}
 	switch status := hdfsStatus(info); {
-	case hdfsObject(o.key, info).version != o.version:
-		return errReplaced
-	case status.GetFileEncryptionInfo() != nil:
-		return errors.New("the file is in an encryption zone" + readInstead)
+	case status.GetFileEncryptionInfo() != nil, status.GetFlags()&hasCrypt != 0:
+		return errors.New("the location is in an encryption zone" + advice)
 	case status.GetEcPolicy() != nil:
-		return errors.New("the file is erasure-coded" + readInstead)
+		return errors.New("the location is erasure-coded" + advice)
 	}
 	return nil
 }
+
+// hasCrypt is the flag HAS_CRYPT of Hadoop's HdfsFileStatusProto.
+const hasCrypt = 0x02
 
 // hdfsStream is an open file.
 type hdfsStream struct {

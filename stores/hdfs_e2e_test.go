@@ -50,7 +50,7 @@ func TestSavepointsInARealHDFS(t *testing.T) {
 		}
 		wantError(t, read("hdfs://localhost:"+ports[0]+name, env), "on standby", "name the nameservice")
 		wantError(t, read("hdfs:/encrypted", env), "encryption zone", "hdfs dfs -get")
-		wantError(t, read("hdfs:/striped", env), "erasure-coded")
+		wantError(t, read("hdfs:/striped", env), "erasure-coded", "webhdfs://")
 		err := read("hdfs:/private", env)
 		if wantError(t, err, "HDFS user guest", "HADOOP_USER_NAME"); !errors.Is(err, fs.ErrPermission) {
 			t.Errorf("%v is not a denied permission", err)
@@ -61,6 +61,8 @@ func TestSavepointsInARealHDFS(t *testing.T) {
 			t.Errorf("%v is not a denied write", err)
 		}
 		owner := withEnv(map[string]string{"HADOOP_CONF_DIR": conf(ports)})
+		wantError(t, stores.WriteSavepoint(t.Context(), "hdfs:/encrypted/rollback", "plan", nil, owner), "encryption zone", "webhdfs://")
+		wantError(t, stores.WriteSavepoint(t.Context(), "hdfs:/striped/rollback", "plan", nil, owner), "erasure-coded", "webhdfs://")
 		storetest.WritesAs(t, local, "hdfs://prod"+name+"-rollback", owner)
 		storetest.ReadsAs(t, want, "hdfs://prod"+name+"-rollback", env) // as Flink's user
 
@@ -115,6 +117,10 @@ func TestSavepointsInARealHDFS(t *testing.T) {
 
 		protection = []string{"dfs.data.transfer.protection=integrity"}
 		ports = cluster.Kerberos(t, kdc, service, protection...)
-		wantError(t, read("hdfs:"+name, login("nn", cache)), "integrity) without AES", "hdfs dfs -get")
+		storetest.ReadsAs(t, want, "hdfs:"+name, login("nn", cache))
+
+		protection = []string{"dfs.data.transfer.protection=privacy"} // without AES
+		ports = cluster.Kerberos(t, kdc, service, protection...)
+		storetest.ReadsAs(t, want, "hdfs:"+name, login("nn", cache))
 	})
 }

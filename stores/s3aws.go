@@ -68,4 +68,5 @@ func (p *chainProvider) Retrieve() (credentials.Value, error) {
 	}, nil
 }
 
-func (p *chainProvider) IsExpired() bool { return p.found.Expired() }
+// IsExpired leaves it to the chain when to refresh temporary credentials.
+func (p *chainProvider) IsExpired() bool { return p.found.CanExpire }

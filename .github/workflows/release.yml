@@ -26,7 +26,7 @@ jobs:
         with: {fetch-depth: 0, persist-credentials: false}
       # What is published comes from no cache that another run could have written.
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
-        with: {go-version: 1.26.x, check-latest: true, cache: false}
+        with: {go-version: 1.27.x, check-latest: true, cache: false}
       - uses: anchore/sbom-action/download-syft@e22c389904149dbc22b58101806040fa8d37a610 # v0.24.0
         with: {syft-version: v1.44.0}
       - uses: docker/login-action@c94ce9fb468520275223c153574b00df6fe4bcc9 # v3.7.0

@@ -96,7 +96,7 @@ func buildTool(t *testing.T, env *workspacetest.Env) (path string) {
 	}
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod":  "module example.com/tool\n\ngo 1.26.0\n\nrequire " + module + " v0.0.0\n\nreplace " + module + " => " + checkout + "\n",
+		"go.mod":  "module example.com/tool\n\ngo 1.27.0\n\nrequire " + module + " v0.0.0\n\nreplace " + module + " => " + checkout + "\n",
 		"go.sum":  read("../../go.sum"),
 		"main.go": code, "memory.go": read("memory.go"),
 	} {

@@ -11,7 +11,7 @@
 // Results are only as current as the brokers that responded: a controller's change takes
 // a moment to reach every broker.
 //
-// A request for log offsets waits up to 30 seconds for an unreachable leader to be replaced. A
+// A request for log offsets is repeated for 30 seconds while an unreachable leader is replaced. A
 // partition without a leader, or a cluster without a reachable broker, is reported without that
 // wait.
 //

@@ -381,9 +381,6 @@ func (d *decoder) records(a *answer, header, in []byte) error {
 			if attributes&appendTimeBit != 0 {
 				millis = maxTime
 			}
-			if most := int64(math.MaxInt64 / time.Millisecond); millis > most || millis < -most {
-				millis = time.Unix(0, millis*int64(time.Millisecond)).UnixMilli() // overflows as in franz-go
-			}
 			p.Records = slices.Grow(p.Records, 1)[:len(p.Records)+1] // clearing the element would cost a write barrier
 			r := &p.Records[len(p.Records)-1]
 			r.Offset = offset

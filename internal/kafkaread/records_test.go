@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -146,6 +147,9 @@ func decodeAll(d *decoder, got *kmsg.FetchResponseTopicPartition, from int64, is
 // from below its offset, and would ignore it.
 func consume(got *kmsg.FetchResponseTopicPartition, from int64, isolation kgo.IsolationLevel, with kgo.Decompressor) ([]*kgo.Record, int64, error) {
 	p, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{IsolationLevel: isolation, KeepControlRecords: true}, got, with, nil)
+	if p.Err != nil && strings.Contains(p.Err.Error(), "only a part of the batch") {
+		p.Err = nil // a decoder leaves a response without a whole batch to its caller
+	}
 	return slices.DeleteFunc(p.Records, func(r *kgo.Record) bool { return r.Offset < from }), max(from, next), p.Err
 }
 

@@ -88,8 +88,8 @@ func (f *failures) add(patience time.Duration) bool {
 }
 
 // listingWait says for how long a failed ListOffsets is repeated. franz-go has already
-// retried broken connections and NOT_LEADER_OR_FOLLOWER, but it gives up at once on a
-// leader that refuses connections or has not established its high watermark yet.
+// retried broken connections and NOT_LEADER_OR_FOLLOWER, but it gives up before a dead
+// leader is replaced, or a new one has established its high watermark.
 func listingWait(err error) time.Duration {
 	network, _ := errors.AsType[*net.OpError](err)
 	switch {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -246,7 +247,7 @@ func (l *brokerLogs) disproves(ctx context.Context, m *Mark, d Divergence) bool 
 		return false
 	}
 	timed := m.Timestamp != 0 && l.timestamps == Kept
-	if timed && last[0].parts.time != m.Timestamp {
+	if timed && !isTimestampOf(m.Timestamp, last[0]) {
 		return false
 	}
 	// Where records repeat, later ones can take the place of those that were lost.
@@ -260,6 +261,13 @@ func (l *brokerLogs) disproves(ctx context.Context, m *Mark, d Divergence) bool 
 	originals = originals[max(0, len(originals)-int(disputed)):]
 	additional := min(m.Read-m.Copied, maxDisputed)
 	return l.hasCopies(originals, l.lastRecords(ctx, targetSide, targetLow, m.Target, disputed+additional))
+}
+
+// isTimestampOf reports whether a Mark's timestamp is that of a record. Releases up to 6185811e
+// saved it after a conversion to nanoseconds, which overflows after the year 2262.
+func isTimestampOf(saved int64, record Print) bool {
+	millis := record.parts.time
+	return saved == millis || saved == time.Unix(0, millis*int64(time.Millisecond)).UnixMilli()
 }
 
 // lastRecords returns the last n readable records from an offset up to another, or all of them if there are fewer.
@@ -331,7 +339,7 @@ func (l *brokerLogs) confirm(ctx context.Context, m *Mark, at position) (found m
 	timed := at.timestamp != 0 && p.timestamps == Kept
 	original := l.lastRecord(ctx, max(sourceStart, offsetOf(m.First.Source)), at.source)
 	isLast := original != nil && original.offset == at.source-1
-	isCopy := func(t Print) bool { return t.parts.time == at.timestamp }
+	isCopy := func(t Print) bool { return isTimestampOf(at.timestamp, t) }
 	switch {
 	case !expired && !isLast && p.source.compacted:
 		return markUnknown

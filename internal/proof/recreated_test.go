@@ -102,3 +102,30 @@ func TestARunNoticesATruncationBelowItsStart(t *testing.T) {
 		t.Errorf("got %+v, want a source that was truncated at offset 5", p)
 	}
 }
+
+func TestAMarkWithTheOverflowedTimestampOfAnEarlierReleaseStaysValid(t *testing.T) {
+	t.Parallel()
+	c := startClusters(t)
+	const topic = "orders"
+	const microseconds, overflowed = 1_800_000_000_000_000, -7_780_919_223_537 // given as milliseconds, and as 6185811e saved that
+	c.topic(topic, 1, nil)
+	rs := records(topic, 0, 0, 10)
+	for _, r := range rs {
+		r.Timestamp = time.UnixMilli(microseconds)
+	}
+	c.source.write(t, rs...)
+	c.target.write(t, copyOf(rs...)...)
+	o := c.proof(c.from(topic, 0, 0, 10, 0))
+	o.Partitions[0].NoTopicID = true
+	mark := marked(t, o, 10)
+	if mark.Timestamp != microseconds {
+		t.Fatalf("the mark has the timestamp %d", mark.Timestamp)
+	}
+	o.Partitions[0].From = mark
+	for saved, wantStale := range map[int64]bool{microseconds: false, overflowed: false, overflowed + 1: true} {
+		mark.Timestamp = saved
+		if found, _, err := CheckMarks(t.Context(), o); err != nil || len(found) > 0 != wantStale {
+			t.Errorf("timestamp %d: got %+v and the error %v, want a stale mark: %t", saved, found, err, wantStale)
+		}
+	}
+}

@@ -60,7 +60,7 @@ func (c *Cluster) handler() http.Handler {
 			} else if r.Method != http.MethodGet {
 				w.WriteHeader(http.StatusAccepted)
 			}
-			_ = json.NewEncoder(w).Encode(body) // the client may have gone
+			_ = json.NewEncoder(w).Encode(body) //nolint:errchkjson // the client may have gone
 		})
 	}
 	fixed := func(pattern string, body any) { route(pattern, func(*job, *http.Request) any { return body }) }

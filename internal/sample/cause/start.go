@@ -157,6 +157,9 @@ func (s *search) commonStart(ctx context.Context, late []*study, all []proof.Par
 		if since == 0 { // the sampled records have been deleted meanwhile
 			break
 		}
+		if time.UnixMilli(since).UTC().Year() > 9999 { // RFC 3339 cannot express it
+			break
+		}
 		listed, err := kafkaread.Since(ctx, s.clusters.Source.Client, since, partitions...)
 		if err != nil {
 			break

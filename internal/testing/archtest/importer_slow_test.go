@@ -38,7 +38,7 @@ func TestWhatAnImporterInherits(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	write("go.mod", "module example.com/importer\n\ngo 1.26.0\n\nrequire "+module+" v0.0.0\n\nreplace "+module+" => "+checkout+"\n")
+	write("go.mod", "module example.com/importer\n\ngo 1.27.0\n\nrequire "+module+" v0.0.0\n\nreplace "+module+" => "+checkout+"\n")
 	var code strings.Builder
 	code.WriteString("package importer\n\nimport (\n")
 	for name := range strings.FieldsSeq(strings.Join(layers, " ")) {

@@ -135,7 +135,7 @@ func (e *Env) ShareCluster(jobs ...*flinktest.Cluster) {
 		}
 		if all.Jobs != nil {
 			status = http.StatusOK
-			body, _ = json.Marshal(all)
+			body, _ = json.Marshal(all) //nolint:errchkjson // its parts were decoded from JSON
 		}
 		return status, body
 	})

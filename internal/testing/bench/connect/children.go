@@ -45,7 +45,7 @@ func serve(ctx context.Context, _ []string, out io.Writer) error {
 		mu.Lock()
 		defer mu.Unlock()
 		got.Sum = sum.Sum64()
-		_ = json.NewEncoder(w).Encode(got)
+		_ = json.NewEncoder(w).Encode(got) //nolint:errchkjson // the client reports a broken response
 		got = seen{}
 		sum.Reset()
 	})

@@ -4,13 +4,16 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"testing"
 	"time"
 
-	"github.com/docker/docker/api/types/container"
+	"github.com/moby/moby/api/types/container"
+	mobynetwork "github.com/moby/moby/api/types/network"
 	"github.com/testcontainers/testcontainers-go"
 	"github.com/testcontainers/testcontainers-go/network"
 	"github.com/testcontainers/testcontainers-go/wait"
@@ -42,7 +45,13 @@ func (s *Environment) StartWorker(t testing.TB, name string, env map[string]stri
 		Restricted,
 		// What the Downward API does in Kubernetes. It execs, so the worker is process 1 here too.
 		testcontainers.WithEntrypoint("/bin/bash", "-c", "export POD_IP=$(hostname -i) && exec /opt/mm2/bin/docker-entrypoint.sh"),
-		testcontainers.WithExposedPorts(rest+":"+RESTPort, metrics+":"+MetricsPort),
+		testcontainers.WithExposedPorts(RESTPort, MetricsPort),
+		testcontainers.WithHostConfigModifier(func(c *container.HostConfig) {
+			c.PortBindings = mobynetwork.PortMap{
+				mobynetwork.MustParsePort(RESTPort):    bindingTo(rest),
+				mobynetwork.MustParsePort(MetricsPort): bindingTo(metrics),
+			}
+		}),
 		// GET / answers before the worker has joined its group.
 		testcontainers.WithWaitStrategyAndDeadline(ready,
 			wait.ForHTTP("/connectors").WithPort(RESTPort).WithStartupTimeout(ready).WithPollInterval(200*time.Millisecond)),
@@ -80,7 +89,6 @@ func Properties(t testing.TB, change map[string]string) testcontainers.Customize
 	return func(req *testcontainers.GenericContainerRequest) error {
 		req.Env["CONNECT_PROPERTIES"] = inside
 		return testcontainers.WithHostConfigModifier(func(c *container.HostConfig) {
-			restrict(c)
 			c.Binds = append(c.Binds, file+":"+inside+":ro")
 		})(req)
 	}
@@ -108,11 +116,14 @@ func (w *Worker) Restart(t testing.TB) {
 }
 
 // Restricted runs a container like a pod of the Pod Security level "restricted", with a read-only root.
-var Restricted = testcontainers.WithHostConfigModifier(restrict)
-
-func restrict(c *container.HostConfig) {
+var Restricted = testcontainers.WithHostConfigModifier(func(c *container.HostConfig) {
 	c.ReadonlyRootfs = true
 	c.Tmpfs = map[string]string{"/tmp": "exec"}
 	c.CapDrop = []string{"ALL"}
 	c.SecurityOpt = []string{"no-new-privileges"}
+})
+
+func bindingTo(address string) []mobynetwork.PortBinding {
+	host := netip.MustParseAddrPort(address)
+	return []mobynetwork.PortBinding{{HostIP: host.Addr(), HostPort: strconv.Itoa(int(host.Port()))}}
 }
