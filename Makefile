@@ -1,4 +1,4 @@
-# Tools and jars go to $FLINKMM2_CACHE, else ~/.cache/flinkmm2.
+# Tools and jars go to $FLINKMM2_CACHE, else ~/.cache/flinkmm2. For the releases of Java, see docs/testing.md.
 FUZZTIME ?= 30s
 FUZZPACKAGES ?=
 TESTFLAGS ?=
@@ -32,7 +32,7 @@ test: ## the default tests, which need only Go
 slow: ## the default and the slow tests
 	go test -tags slow -timeout 30m $(TESTFLAGS) ./...
 
-e2e: ## all tests of the product (Java 17, Maven, Chromium, promtool, Python, .ci/kubernetes-tools.sh)
+e2e: ## all tests of the product (Java, Maven, Chromium, promtool, Python, .ci/kubernetes-tools.sh)
 	go test -tags slow,e2e -timeout 60m -p 1 $(TESTFLAGS) ./...
 
 nightly: ## what CI runs, and every other test of make e2e and make containers; it installs what they need (Debian, root)
@@ -47,7 +47,7 @@ matrix: ## the tests of make e2e and make containers, also on Kafka 3.9 and on e
 race: ## the tests of make e2e, with the race detector
 	go test -tags slow,e2e -timeout 60m -p 1 -race $(TESTFLAGS) ./...
 
-containers: ## the module internal/testing/e2e: images, manifests and part of the fault matrix (Docker, Java 17, Maven, .ci/kubernetes-tools.sh, promtool, kubernetes-validate)
+containers: ## the module internal/testing/e2e: images, manifests and part of the fault matrix (Docker, Java, Maven, .ci/kubernetes-tools.sh, promtool, kubernetes-validate)
 	go test -C internal/testing/e2e -timeout 30m -p 1 $(TESTFLAGS) ./...
 
 kubernetes: ## the Helm chart as a service, and upgrades from the released chart, on a real cluster (root, containerd; see internal/testing/helmchart/doc.go)
@@ -92,7 +92,7 @@ conformance: ## run the same cases on connecttest and on real workers of CONNECT
 fuzz: ## run every fuzz target for FUZZTIME (30s, or total=1h for all); FUZZPACKAGES selects packages
 	@nice -n 19 .ci/fuzz.sh $(FUZZTIME) $(FUZZPACKAGES)
 
-bench-flink: ## compare the savepoint reader's speed with Flink's (Java 17, Maven)
+bench-flink: ## compare the savepoint reader's speed with Flink's (Java, Maven)
 	@go run ./internal/testing/bench/flink $(BENCHFLAGS)
 
 bench-proof: ## time and peak memory of flinkmm2 compare, a plain consumer and kcat on real brokers, local and 40 ms away (Linux, kcat)
@@ -109,7 +109,7 @@ bench-inputs: ## time and peak memory of the program for each kind of input: usu
 VOLUME = go test -C internal/testing/volume -tags volume -count=1 -run '^TestDownload$$' && \
 	go test -C internal/testing/volume -tags volume -count=1 -v -timeout 90m -exec 'unshare --net'
 
-bench-copy: ## compare the connector that init writes with the Flink job, over links with a TCP delay (Linux, root, iproute2, JDK 17, Maven)
+bench-copy: ## compare the connector that init writes with the Flink job, over links with a TCP delay (Linux, root, iproute2, Java, Maven)
 	@$(VOLUME) -run '^$$' -bench '^BenchmarkCopy' -benchtime 1x $(BENCHFLAGS)
 
 bench-watch: ## count the bytes of watch --follow beside a release and a consumer, and watch 100,000 records a second (as bench-copy)
@@ -127,16 +127,16 @@ bench-rehearsal: ## compare the pause that flinkmm2 rehearse reports with that o
 ordinary-jobs: ## run init and cutover on every kind of job, on Flink 1.13, 1.15, 1.20 and 2
 	@go test -tags slow,e2e ./internal/testing/onecommand -count=1 -v -timeout 60m -onecommand.all $(TESTFLAGS)
 
-all-jobs: ## cut over 20 jobs on three Flink clusters at once, then update, roll back and watch them (Java 17, Maven, micromamba, Prometheus)
+all-jobs: ## cut over 20 jobs on three Flink clusters at once, then update, roll back and watch them (Java, Maven, micromamba, Prometheus)
 	@go test -C internal/testing/alljobs -tags slow,e2e -count=1 -v -timeout 30m -alljobs.twenty $(TESTFLAGS)
 
-yarn: ## cut over three applications on real YARN and HDFS, a job in its own process, a chain and a compacted topic (Linux, Java 17, Maven, pip)
+yarn: ## cut over three applications on real YARN and HDFS, a job in its own process, a chain and a compacted topic (Linux, Java, Maven, pip)
 	@go test -C internal/testing/alljobs -tags e2e,yarn -count=1 -v -timeout 40m -run 'YARN|OwnProcess|Chain|Compacted' $(TESTFLAGS)
 
-secured: ## follow the manual from acls to a rollback on Kafka 2.4 and 2.8 with logins, and break those logins (JDK 17, Maven)
+secured: ## follow the manual from acls to a rollback on Kafka 2.4 and 2.8 with logins, and break those logins (Java, Maven)
 	@go test -C internal/testing/alljobs -tags e2e,secured -count=1 -v -timeout 75m -run '^TestSecured(Pauses|Logins|Quotas|Status|ExactlyOnce)' $(TESTFLAGS)
 
-service: ## take a directory of connectors in service through their faults and repairs, on two real workers and three brokers (Java 17, Maven, Prometheus)
+service: ## take a directory of connectors in service through their faults and repairs, on two real workers and three brokers (Java, Maven, Prometheus)
 	@go test -C internal/testing/alljobs -tags e2e,service -count=1 -v -timeout 75m -run '^Test(ConnectorsInService|VerdictsWithReplicas|DamagedCopies|TasksOfAnOperator)$$' $(TESTFLAGS)
 
 bench-all-jobs: ## compare the cutover of 20 jobs and the status of 100 with those of one, and measure the memory of watching 100 (Linux)
@@ -155,7 +155,7 @@ faults: ## run the fault matrix, or the cases that match FAULTS, on real brokers
 diagnose: ## produce each fault that flinkmm2 diagnose names, on real brokers and a worker of CONNECT_WORKER (4.3.1)
 	@go test -tags slow,e2e ./diagnose -count=1 -v -timeout 20m -run '^TestFaultTable$$/^real$$' -diagnose.kafka $(CONNECT_WORKER) $(TESTFLAGS)
 
-registries: ## compare schema ids on two real Apicurio registries (Java 21, Maven)
+registries: ## compare schema ids on two real Apicurio registries (Java, Maven)
 	@.ci/registries.sh $(TESTFLAGS)
 
 life: ## LIVES (1000) fresh lives of a connector, in memory; a failure prints its seed and its history
@@ -165,7 +165,7 @@ life: ## LIVES (1000) fresh lives of a connector, in memory; a failure prints it
 lint: ## linters, formatting, vet, tidy modules, known vulnerabilities
 	@.ci/lint.sh
 
-cutover: ## a whole migration on real brokers and a real worker over SASL_SSL, shown as it runs (Java 17, Maven)
+cutover: ## a whole migration on real brokers and a real worker over SASL_SSL, shown as it runs (Java, Maven)
 	@go test -tags slow,e2e ./internal/cli -count=1 -timeout 30m -run '^TestAWholeMigrationOverSASLSSL$$' -transcript $(TESTFLAGS)
 
 api: ## write api.txt, the list of all exported names

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # registries.sh: run the tests of schemaids on two real Apicurio registries.
-# Needs Maven, curl and Java 21 or newer (JAVA_HOME), and four free ports from PORT (18480) on.
+# Needs Maven, curl and Java 25 (JAVA_HOME), and four free ports from PORT (18480) on.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 version=3.3.3 port=${PORT:-18480} pids=() urls=()
@@ -20,7 +20,7 @@ for i in 0 1; do
   until curl -fs -m 20 -o /dev/null "${urls[i]}/subjects"; do
     if ((SECONDS > 300)) || ! kill -0 "${pids[i]}" 2>/dev/null; then
       tail -n 20 "$dir/$i.log" >&2
-      echo "registries.sh: a registry did not start; it needs Java 21 or newer and free ports" >&2
+      echo "registries.sh: a registry did not start; it needs Java 25 and free ports" >&2
       exit 1
     fi
     sleep 1

@@ -1,4 +1,5 @@
 # A MirrorMaker 2 worker: Kafka Connect in distributed mode on Java 17, and nothing else. It never creates a connector.
+# Java 17 runs every supported release of Kafka. Before 3.9.1, SASL fails on Java 24 and later.
 # Names no CPU architecture: what is downloaded are jars, what is installed comes from the base image's packages.
 # hadolint global ignore=DL3008
 # Packages are of the base image's own release; a pinned version would be gone from its mirrors with the next security fix.

@@ -8,7 +8,7 @@
 // # All jobs
 //
 // "make all-jobs" runs TestAllJobsAndLifeAfterTheCutover with 20 jobs on Flink 1.15, 1.20 and 2.2. The
-// check of each push runs it with five jobs on Flink 1.20, and with shorter waits. It needs Java 17,
+// check of each push runs it with five jobs on Flink 1.20, and with shorter waits. It needs Java 25 and 17,
 // Maven, Prometheus, and micromamba to install MinIO. The test requires this:
 //
 //   - After init --all, the user edits only three lines. A job that filters records keeps running.
@@ -22,7 +22,7 @@
 //
 // # YARN, and jobs that are hard to replace
 //
-// "make yarn" needs Linux, Java 17, Maven and pip. It has four cases:
+// "make yarn" needs Linux, Java 25 and 17, Maven and pip. It has four cases:
 //
 //   - Three applications have their savepoints on HDFS, and init gets only the ResourceManager's address.
 //     One JobManager restarts after init, and the program is killed in a stop. The cutover must lose no
@@ -33,7 +33,7 @@
 //
 // # Old, secured clusters
 //
-// "make secured" needs JDK 17 and Maven. The source runs Kafka 2.4 with SASL/PLAIN, and the target Kafka 2.8 with TLS and SCRAM.
+// "make secured" needs Maven, and Java 25 and 17. The source runs Kafka 2.4 with SASL/PLAIN, and the target Kafka 2.8 with TLS and SCRAM.
 // Both deny by default, and have only the ACLs that the program prints. The worker commits once a minute. It has six tests:
 //
 //   - Plain jobs and an exactly-once job are cut over without a waiver, and one is rolled back. That also runs with a
@@ -48,7 +48,7 @@
 //
 // # Connectors in service
 //
-// "make service" needs Java 17, Maven and Prometheus. It runs two workers, and deletes all state
+// "make service" needs Java 25 and 17, Maven and Prometheus. It runs two workers, and deletes all state
 // directories but one after the cutover. The faults include lost records, deleted and recreated topics,
 // a second writer, failed tasks, dead workers, a deleted connector, and missing or copied files.
 // The durations of the alert rules are divided by 30, so that each fault fires its alerts within the test.

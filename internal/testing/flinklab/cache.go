@@ -73,7 +73,7 @@ func Require(t testing.TB) {
 
 func missing() []string {
 	var out, absent []string
-	if _, err := lab.FindJava(); err != nil {
+	if _, err := lab.FindJava17(); err != nil {
 		out = append(out, err.Error())
 	}
 	for _, version := range Versions() {

@@ -18,7 +18,10 @@ func tools(t *testing.T, path string, scripts map[string]string) {
 	if err != nil {
 		t.Skip("no sh on this system to write a program in")
 	}
-	bin := t.TempDir()
+	bin := filepath.Join(t.TempDir(), "bin")
+	if err := os.Mkdir(bin, 0o700); err != nil {
+		t.Fatal(err)
+	}
 	for name, script := range scripts {
 		if err := os.WriteFile(filepath.Join(bin, name), []byte("#!"+sh+"\n"+script+"\n"), 0o700); err != nil {
 			t.Fatal(err)
@@ -26,6 +29,7 @@ func tools(t *testing.T, path string, scripts map[string]string) {
 	}
 	t.Setenv("FLINKMM2_CACHE", t.TempDir())
 	t.Setenv("JAVA_HOME", "")
+	t.Setenv("JAVA17_HOME", filepath.Dir(bin))
 	if path != "" {
 		bin += string(filepath.ListSeparator) + path
 	}
@@ -42,12 +46,12 @@ func TestMissingNamesEachTool(t *testing.T) {
 		want    []string
 	}{
 		{"everything", nil, nil, []string{
-			"java: not found in PATH", "mvn: not found in PATH (it fetches the jars of Flink " + Flink1 + " and " + Flink2 + ", which are not cached yet)", "bash: not found in PATH",
+			"set JAVA17_HOME", "mvn: not found in PATH (it fetches the jars of Flink " + Flink1 + " and " + Flink2 + ", which are not cached yet)", "bash: not found in PATH",
 		}},
 		{"Maven for one release", map[string]string{"java": java17, "bash": ""}, []string{Flink1}, []string{"the jars of Flink " + Flink2 + ","}},
 		{"nothing: jars can be fetched", map[string]string{"java": java17, "bash": "", "mvn": ""}, nil, nil},
 		{"nothing: all is cached", map[string]string{"java": java17}, Versions(), nil},
-		{"Java alone", nil, Versions(), []string{"java: not found in PATH"}},
+		{"Java alone", nil, Versions(), []string{"set JAVA17_HOME"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			tools(t, "", tc.scripts)

@@ -123,7 +123,7 @@ func (o Options) compiled(t testing.TB, dir string) string {
 	if err := os.WriteFile(source, o.Offsets, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	javac := exec.CommandContext(t.Context(), "javac", "-cp", filepath.Join(dir, "jars", "*"), "-d", out, source) //nolint:gosec // folders of the test
+	javac := exec.CommandContext(t.Context(), "javac", "--release", "17", "-cp", filepath.Join(dir, "jars", "*"), "-d", out, source) //nolint:gosec // folders of the test
 	if log, err := javac.CombinedOutput(); err != nil {
 		t.Fatalf("javac: %v\n%s", err, log)
 	}

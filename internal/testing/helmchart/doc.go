@@ -6,7 +6,7 @@
 //
 // # Running the test
 //
-// Neither the check of each push nor the nightly check runs it. It needs Debian, Java 17, Maven, micromamba and these packages:
+// Neither the check of each push nor the nightly check runs it. It needs Debian, Java 25 and 17, Maven, micromamba and these packages:
 //
 //	apt-get install containerd runc containernetworking-plugins iptables conntrack iproute2 busybox-static
 //	make kubernetes

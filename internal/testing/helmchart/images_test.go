@@ -47,7 +47,7 @@ func (n *node) importImages(t *testing.T) {
 			must(t, os.Symlink("busybox", worker.path("/bin/"+applet)))
 		}
 	}
-	java, err := lab.FindJava()
+	java, err := lab.FindJava17()
 	must(t, err)
 	java, err = filepath.EvalSymlinks(java)
 	must(t, err)

@@ -56,7 +56,8 @@ func runInNamespaces(t *testing.T) {
 	must(t, err)
 	cmd := exec.CommandContext(ctx, "./node.sh", slices.Concat([]string{nodeAddress, kubelab.ServiceRange}, os.Args)...)
 	cmd.Env = []string{
-		nodeDirEnv + "=" + dir, "HOME=" + dir, "TMPDIR=" + dir, "FLINKMM2_CACHE=" + cache, "JAVA_HOME=" + os.Getenv("JAVA_HOME"),
+		nodeDirEnv + "=" + dir, "HOME=" + dir, "TMPDIR=" + dir, "FLINKMM2_CACHE=" + cache,
+		"JAVA_HOME=" + os.Getenv("JAVA_HOME"), "JAVA17_HOME=" + os.Getenv("JAVA17_HOME"),
 		"PATH=" + filepath.Dir(kubectl) + ":" + os.Getenv("PATH"),
 	}
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr

@@ -24,9 +24,9 @@ type command struct {
 func (l *Lab) java(rel release, main string, args ...string) command {
 	c := command{classPath: rel.classPath}
 	var sharing []string
-	if launcher, err := os.Stat(l.launcher); err == nil && rel.classPath == filepath.Join(rel.jars, "*") {
+	if launcher, err := os.Stat(rel.launcher); err == nil && rel.classPath == filepath.Join(rel.jars, "*") {
 		// An archive works only with one build of Java.
-		build := sha256.Sum256(fmt.Append(nil, l.launcher, launcher.ModTime().Unix()))
+		build := sha256.Sum256(fmt.Append(nil, rel.launcher, launcher.ModTime().Unix()))
 		c.archive = fmt.Sprintf("%s-%s-%x.jsa", rel.jars, main, build[:4])
 		if _, err := os.Stat(c.archive); err == nil {
 			sharing = []string{"-XX:SharedArchiveFile=" + c.archive}
@@ -34,7 +34,7 @@ func (l *Lab) java(rel release, main string, args ...string) command {
 			c.list, sharing = list, []string{"-XX:DumpLoadedClassList=" + list}
 		}
 	}
-	c.argv = slices.Concat([]string{l.launcher, tempDirFlag(l.dir)}, jvmFlags(), sharing, []string{rel.logging, "-cp", rel.classPath, main}, args)
+	c.argv = slices.Concat([]string{rel.launcher, tempDirFlag(l.dir)}, jvmFlags(), sharing, []string{rel.logging, "-cp", rel.classPath, main}, args)
 	return c
 }
 

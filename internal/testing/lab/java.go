@@ -3,6 +3,7 @@ package lab
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,12 +13,12 @@ import (
 	"time"
 )
 
-// oldestJava runs every release that the lab starts: the brokers of Kafka 4.x need 17 (KIP-1013).
-const oldestJava = 17
+// oldestJava is the oldest release that [FindJava] accepts.
+const oldestJava = 25
 
 var javaVersion = regexp.MustCompile(`version "(?:1\.)?(\d+)`)
 
-// FindJava returns the launcher of JAVA_HOME, or else of PATH, if it is new enough.
+// FindJava returns the launcher of JAVA_HOME, or else of PATH, if it is new enough. It runs Kafka 4 and Java's own tools.
 func FindJava() (string, error) {
 	var java string
 	if home := os.Getenv("JAVA_HOME"); home != "" {
@@ -31,21 +32,51 @@ func FindJava() (string, error) {
 			return "", fmt.Errorf("java: not found in PATH (Java %d or newer is needed)", oldestJava)
 		}
 	}
+	major, err := majorOfJava(java)
+	if err != nil {
+		return "", err
+	}
+	if major < oldestJava {
+		return "", fmt.Errorf("java: %s is version %d, and Java %d or newer is needed", java, major, oldestJava)
+	}
+	return java, nil
+}
+
+// FindJava17 returns the launcher of JAVA17_HOME, or else that of a Java 17 in /usr/lib/jvm. Flink, Hadoop and
+// older releases of Kafka do not support the current Java.
+func FindJava17() (string, error) {
+	home := os.Getenv("JAVA17_HOME")
+	if home == "" {
+		installed, _ := filepath.Glob("/usr/lib/jvm/*-17-*/bin/java")
+		if len(installed) == 0 {
+			return "", errors.New("java: Flink, Hadoop and Kafka before 4.0 need Java 17: install it, and set JAVA17_HOME to its directory")
+		}
+		home = filepath.Dir(filepath.Dir(installed[0]))
+	}
+	java := filepath.Join(home, "bin", "java")
+	major, err := majorOfJava(java)
+	if err == nil && major != 17 {
+		err = fmt.Errorf("java: %s is version %d", java, major)
+	}
+	if err != nil {
+		return "", fmt.Errorf("%w: set JAVA17_HOME to the directory of Java 17", err)
+	}
+	return java, nil
+}
+
+func majorOfJava(java string) (int, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	out, err := exec.CommandContext(ctx, java, "-version").CombinedOutput()
 	if err != nil {
-		return "", fmt.Errorf("java: %s -version: %w", java, err)
+		return 0, fmt.Errorf("java: %s -version: %w", java, err)
 	}
 	m := javaVersion.FindSubmatch(out)
 	if m == nil {
 		line, _, _ := bytes.Cut(out, []byte("\n"))
-		return "", fmt.Errorf("java: %s -version names no version: %q", java, line)
+		return 0, fmt.Errorf("java: %s -version names no version: %q", java, line)
 	}
-	if major, err := strconv.Atoi(string(m[1])); err != nil || major < oldestJava {
-		return "", fmt.Errorf("java: %s is version %s, and Java %d or newer is needed", java, m[1], oldestJava)
-	}
-	return java, nil
+	return strconv.Atoi(string(m[1]))
 }
 
 // jvmFlags are those of every JVM. They trade peak speed for a start that takes half as long, and do not verify the

@@ -23,7 +23,7 @@ type Lab struct {
 	Worker *Worker
 
 	dir       string
-	launcher  string // the java program
+	java17    bool
 	first     release
 	old       map[string]release // of the brokers with ZooKeeper, by name
 	zooKeeper string             // its address
@@ -39,7 +39,7 @@ type Lab struct {
 
 // release is what a JVM of one Kafka version needs on its command line.
 type release struct {
-	jars, classPath, logging string
+	launcher, jars, classPath, logging string
 }
 
 // Start starts a stage for t and stops it at the end of t. It calls [Require] for [JVM] itself; jars that cannot be
@@ -67,11 +67,8 @@ func start(t testing.TB, o Options, reserve func() (int, func(), error)) *Lab {
 
 // prepare has everything ready that the processes need. Its errors mean that the stage cannot run on this machine.
 func prepare(ctx context.Context, dir string, o Options, reserve func() (int, func(), error)) (*Lab, error) {
-	java, err := FindJava()
-	if err != nil {
-		return nil, err
-	}
-	l := &Lab{Version: o.Version, dir: dir, launcher: java, reserve: reserve}
+	l := &Lab{Version: o.Version, dir: dir, java17: o.Java17, reserve: reserve}
+	var err error
 	l.first, err = l.release(ctx, o.Version)
 	if err == nil && o.Tiered {
 		l.tiered, err = fetchJars(ctx, o.Version, tieredJars, dir)
@@ -94,13 +91,21 @@ func (l *Lab) releaseOf(ctx context.Context, version, part string) (release, err
 	if err != nil {
 		return release{}, err
 	}
+	find := FindJava
+	if major < 4 || l.java17 {
+		find = FindJava17
+	}
+	launcher, err := find()
+	if err != nil {
+		return release{}, err
+	}
 	jars, err := fetchJars(ctx, version, part, l.dir)
 	if err != nil {
 		return release{}, err
 	}
 	file := filepath.Join(l.dir, fmt.Sprintf("logging-%d.properties", major))
 	text, flag := logging(major, file)
-	return release{jars: jars, classPath: filepath.Join(jars, "*"), logging: flag}, os.WriteFile(file, []byte(text), 0o600)
+	return release{launcher: launcher, jars: jars, classPath: filepath.Join(jars, "*"), logging: flag}, os.WriteFile(file, []byte(text), 0o600)
 }
 
 // open starts the brokers side by side, and then the worker, which needs the target.

@@ -24,6 +24,8 @@ type Options struct {
 	Version string
 	// SourceVersion and TargetVersion give a broker a release before KRaft, such as 2.4.1. It then has ZooKeeper, and a random cluster id.
 	SourceVersion, TargetVersion string
+	// Java17 runs Kafka 4 on Java 17, as the image in docker/mm2 does. Older releases always run on it.
+	Java17 bool
 	// Users maps user names to passwords. If it is not empty, the brokers enforce ACLs and have a
 	// listener for these users, [Broker.Login]. A client without a login is a super user.
 	Users map[string]string

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Program is an additional JVM: other software that a test runs against the stage's brokers.
+// Program is an additional JVM of Java 17: other software that a test runs against the stage's brokers.
 type Program struct {
 	// Name is that of the process and of its log.
 	Name string
@@ -23,7 +23,7 @@ type Program struct {
 // If t fails, the last lines of its log are part of the output. The caller has asked for its stage before.
 func StartProgram(t testing.TB, p Program) *Process {
 	t.Helper()
-	java, err := FindJava()
+	java, err := FindJava17()
 	if err != nil {
 		t.Fatal(err)
 	}

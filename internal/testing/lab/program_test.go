@@ -12,7 +12,7 @@ func TestProgramReceivesCommandsOnStandardInput(t *testing.T) {
 	home := t.TempDir()
 	program(t, filepath.Join(home, "bin"), "java", `case $1 in -version) echo 'openjdk version "17"' >&2; exit;; esac
 echo "ready with $*"; while read -r line; do echo "heard $line"; done; echo over; exec sleep 600`)
-	t.Setenv("JAVA_HOME", home)
+	t.Setenv("JAVA17_HOME", home)
 	p := StartProgram(t, Program{Name: "copy", Args: []string{"-cp", "jars", "Main"}, Ready: func(log string) bool { return strings.Contains(log, "ready") }})
 	if want := "-XX:TieredStopAtLevel=1 -cp jars Main\n"; !strings.Contains(p.Log(), want) {
 		t.Errorf("log %q lacks %q", p.Log(), want)

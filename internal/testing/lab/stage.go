@@ -9,7 +9,7 @@ import (
 type Stage string
 
 const (
-	// JVM is the stage of this package: Java 17 or newer, and the jars of the Kafka release or Maven to fetch them.
+	// JVM is the stage of this package: Java 25 or newer, and the jars of the Kafka release or Maven to fetch them.
 	JVM Stage = "jvm"
 	// Flink is the stage of package flinklab, which asks for it by [RequireParts].
 	Flink Stage = "flink"

@@ -62,7 +62,7 @@ func program(t *testing.T, dir, name, script string) {
 }
 
 func TestRequireSaysWhatIsMissing(t *testing.T) {
-	const java17 = `echo 'openjdk version "17.0.15" 2025-04-15' >&2`
+	const java25 = `echo 'openjdk version "25.0.3" 2026-04-21' >&2`
 	for _, tc := range []struct {
 		name    string
 		prepare func(t *testing.T, bin string)
@@ -73,21 +73,21 @@ func TestRequireSaysWhatIsMissing(t *testing.T) {
 			name:    "no tool at all",
 			outcome: "failed",
 			want: []string{
-				"stage jvm cannot run here: ", "java: not found in PATH (Java 17 or newer is needed)",
+				"stage jvm cannot run here: ", "java: not found in PATH (Java 25 or newer is needed)",
 				"mvn: not found in PATH (it fetches the jars of Kafka " + DefaultVersion, "bash: not found in PATH",
 			},
 		},
 		{
 			name:    "a Java that is too old",
-			prepare: func(t *testing.T, bin string) { program(t, bin, "java", `echo 'openjdk version "11.0.2"' >&2`) },
+			prepare: func(t *testing.T, bin string) { program(t, bin, "java", `echo 'openjdk version "21.0.2"' >&2`) },
 			outcome: "failed",
-			want:    []string{"is version 11, and Java 17 or newer is needed"},
+			want:    []string{"is version 21, and Java 25 or newer is needed"},
 		},
 		{
 			name:    "a Java of the old numbering",
 			prepare: func(t *testing.T, bin string) { program(t, bin, "java", `echo 'java version "1.8.0_402"' >&2`) },
 			outcome: "failed",
-			want:    []string{"is version 8, and Java 17 or newer is needed"},
+			want:    []string{"is version 8, and Java 25 or newer is needed"},
 		},
 		{
 			name:    "a launcher without a Java",
@@ -104,7 +104,7 @@ func TestRequireSaysWhatIsMissing(t *testing.T) {
 		{
 			name: "JAVA_HOME that is none",
 			prepare: func(t *testing.T, bin string) {
-				program(t, bin, "java", java17)
+				program(t, bin, "java", java25)
 				t.Setenv("JAVA_HOME", t.TempDir())
 			},
 			outcome: "failed",
@@ -113,7 +113,7 @@ func TestRequireSaysWhatIsMissing(t *testing.T) {
 		{
 			name: "no Maven, and no jars",
 			prepare: func(t *testing.T, bin string) {
-				program(t, bin, "java", java17)
+				program(t, bin, "java", java25)
 				program(t, bin, "bash", "")
 			},
 			outcome: "failed",
@@ -122,7 +122,7 @@ func TestRequireSaysWhatIsMissing(t *testing.T) {
 		{
 			name: "nothing: jars can be fetched",
 			prepare: func(t *testing.T, bin string) {
-				program(t, bin, "java", java17)
+				program(t, bin, "java", java25)
 				program(t, bin, "mvn", "")
 				program(t, bin, "bash", "")
 			},
@@ -130,7 +130,7 @@ func TestRequireSaysWhatIsMissing(t *testing.T) {
 		{
 			name: "nothing: jars are cached",
 			prepare: func(t *testing.T, bin string) {
-				program(t, bin, "java", java17)
+				program(t, bin, "java", java25)
 				dir, _, err := jarsOf(DefaultVersion, stageJars)
 				if err != nil {
 					t.Fatal(err)
@@ -162,6 +162,15 @@ func TestRequireSaysWhatIsMissing(t *testing.T) {
 	}
 }
 
+func TestFindJava17RefusesAnotherRelease(t *testing.T) {
+	home := t.TempDir()
+	program(t, filepath.Join(home, "bin"), "java", `echo 'openjdk version "25"' >&2`)
+	t.Setenv("JAVA17_HOME", home)
+	if java, err := FindJava17(); err == nil || !strings.Contains(err.Error(), "is version 25: set JAVA17_HOME") {
+		t.Errorf("got %q, %v", java, err)
+	}
+}
+
 func TestRequireRefusesAnUnknownStage(t *testing.T) {
 	got := judge(t, func(t testing.TB) { Require(t, "jmv") })
 	if want := `unknown stage "jmv": want one of jvm, browser, promtool`; got.outcome != "failed" || got.message != want {
@@ -173,7 +182,7 @@ func TestSharedStageThatCannotRunFailsEveryTest(t *testing.T) {
 	t.Setenv("FLINKMM2_CACHE", t.TempDir())
 	t.Setenv("JAVA_HOME", "")
 	bin := t.TempDir()
-	program(t, bin, "java", `echo 'openjdk version "17"' >&2`)
+	program(t, bin, "java", `echo 'openjdk version "25"' >&2`)
 	program(t, bin, "bash", `echo 'no route to host' >&2; exit 1`)
 	program(t, bin, "mvn", "")
 	t.Setenv("PATH", bin)

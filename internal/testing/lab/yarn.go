@@ -55,7 +55,7 @@ func InstallFlink(t testing.TB) FlinkDistribution {
 		jars, _ := filepath.Glob(pattern)
 		runTool(t, nil, "cp", append(jars, d.lib)...)
 	}
-	runTool(t, nil, "javac", "-nowarn", "-proc:none", "-cp", d.lib+"/*", "-d", classes, writeSource(t, "ValueCopy.java"))
+	runTool(t, nil, "javac", "--release", "17", "-nowarn", "-proc:none", "-cp", d.lib+"/*", "-d", classes, writeSource(t, "ValueCopy.java"))
 	runTool(t, nil, "jar", "--create", "--file", d.job, "--main-class", "ValueCopy", "-C", classes, ".")
 	return d
 }
@@ -185,7 +185,7 @@ func (p Properties) xml() string {
 // Submit starts the job as a new application, in application mode or in per-job mode. It returns when the JobManager runs.
 func (y *YARN) Submit(t testing.TB, perJob bool, topic string, source, target *Broker) {
 	t.Helper()
-	java, err := FindJava()
+	java, err := FindJava17()
 	fatalIf(t, err)
 	action := []string{"run-application", "--target", "yarn-application"}
 	if perJob {
@@ -254,7 +254,7 @@ func writeSource(t testing.TB, name string) string {
 
 func javaHome(t testing.TB) string {
 	t.Helper()
-	java, err := FindJava()
+	java, err := FindJava17()
 	fatalIf(t, err)
 	java, err = filepath.EvalSymlinks(java)
 	fatalIf(t, err)

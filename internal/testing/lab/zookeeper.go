@@ -53,7 +53,7 @@ func (p Properties) useZooKeeper(connect string) {
 // Each command is a main class and its arguments. They share one JVM.
 func RunScripts(t testing.TB, commands ...[]string) {
 	t.Helper()
-	java, err := FindJava()
+	java, err := FindJava17()
 	fatalIf(t, err)
 	var lines []string
 	for _, command := range commands {

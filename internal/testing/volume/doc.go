@@ -1,5 +1,5 @@
 // Package volume tests and measures the generated connector at production volume, and over distant links.
-// It needs Linux, root, iproute2, a JDK, Maven, 10 GB of memory and 10 GB in TMPDIR.
+// It needs Linux, root, iproute2, Java 25 and 17, Maven, 10 GB of memory and 10 GB in TMPDIR.
 //
 // Everything runs in a network namespace of its own. Flink, the workers and the program reach each cluster
 // through a tun device that delays IP packets. TCP therefore runs from end to end, and socket buffers limit

@@ -58,6 +58,7 @@ func newBrokers(t testing.TB, target lab.Properties) *stage {
 	toSource, toTarget := newLink(t, "TOSOURCE", 1), newLink(t, "TOTARGET", 2)
 	setHeap(t, 768)
 	s.site = lab.StartSite(t, lab.Options{
+		Java17:      true,
 		BrokersOnly: true, Listeners: []lab.Listener{toSource.Listener, toTarget.Listener}, Source: deleteAtOnce, Target: target,
 	})
 	s.source = newCluster(t, s.site.Source, toSource)

@@ -29,6 +29,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
 func main() {
@@ -143,9 +145,9 @@ func prepare(ctx context.Context, flinkVersion, connector, keep string, progress
 		return nil, fmt.Errorf("jars of Flink %s: %w", flinkVersion, err)
 	}
 	jars := strings.TrimSpace(string(dir))
-	java := "java"
-	if home := os.Getenv("JAVA_HOME"); home != "" {
-		java = filepath.Join(home, "bin", "java")
+	java, err := lab.FindJava17()
+	if err != nil {
+		return nil, err
 	}
 	b.java = []string{
 		java, "-Xmx1g", "--add-opens", "java.base/java.lang=ALL-UNNAMED", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",

@@ -1,7 +1,7 @@
 //go:build linux
 
 // Proof holds BenchmarkCompare (make bench-proof) and its child processes. The benchmark measures
-// flinkmm2 compare and other readers on two real brokers. It needs Linux, Java 17, Maven, kcat and
+// flinkmm2 compare and other readers on two real brokers. It needs Linux, Java 25, Maven, kcat and
 // about 6 GB of disk.
 //
 // # Cases

@@ -16,11 +16,11 @@
     <dependency><groupId>org.apache.flink</groupId><artifactId>flink-connector-kafka${scala.suffix}</artifactId><version>${connector.version}</version></dependency>
     <!-- Without a binding SLF4J drops every line -->
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>1.7.36</version></dependency>
-    <!-- Eclipse's compiler, so that a Java runtime is enough; 3.33 runs on Java 17 -->
-    <dependency><groupId>org.eclipse.jdt</groupId><artifactId>ecj</artifactId><version>3.33.0</version><scope>provided</scope></dependency>
+    <!-- Eclipse's compiler, so that a Java runtime is enough -->
+    <dependency><groupId>org.eclipse.jdt</groupId><artifactId>ecj</artifactId><version>3.46.100</version><scope>provided</scope></dependency>
   </dependencies>
   <build><plugins><plugin>
-    <groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.6.1</version>
+    <groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version>
     <executions>
       <execution><id>jars</id><configuration><includeScope>runtime</includeScope><outputFile>${to.dir}/jars.txt</outputFile></configuration></execution>
       <execution><id>compiler</id><configuration><includeArtifactIds>ecj</includeArtifactIds><outputFile>${to.dir}/compiler.txt</outputFile></configuration></execution>

@@ -13,7 +13,7 @@
     </dependency>
   </dependencies>
   <build><plugins><plugin>
-    <groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.6.1</version>
+    <groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version>
     <configuration><includeScope>runtime</includeScope><outputDirectory>${jars.dir}/s3</outputDirectory></configuration>
   </plugin></plugins></build>
 </project>
