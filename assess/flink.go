@@ -278,7 +278,7 @@ func (j *flinkJob) readPositions(ctx context.Context) (map[offsetmap.TopicPartit
 				}
 			}
 			partition, _ := strconv.ParseInt(match[3], 10, 32) // at most nine digits
-			p := offsetmap.Position{TopicPartition: offsetmap.TopicPartition{Topic: match[2], Partition: int32(partition)}}
+			p := offsetmap.Position{Topic: match[2], Partition: int32(partition)}
 			if p.Next, err = offsetmap.Next(offset.next); err != nil {
 				p.Unread = offsetmap.Unknown
 			}

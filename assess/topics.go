@@ -92,7 +92,7 @@ func (r *Result) compareTopics(ctx context.Context, req Request, job *flinkJob) 
 	var studies []*topicStudy
 	for _, topic := range collect.SortedKeys(positions) {
 		studies = append(studies, &topicStudy{
-			Topic:  Topic{Source: topic, Target: req.Topics[topic], SourcePartitions: source.Partitions(topic)},
+			Source: topic, Target: req.Topics[topic], SourcePartitions: source.Partitions(topic),
 			source: source, target: target, jobStart: job.Start.UnixMilli(), positions: positions[topic],
 		})
 	}

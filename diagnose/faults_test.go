@@ -100,7 +100,7 @@ func failed(s *stage) {
 	cause := "RecordTooLargeException"
 	if s.jvm == nil {
 		cause = "task 0 is FAILED"
-		s.worker.Inject(connecttest.FailTask{Record: connecttest.Record{Topic: "images", Offset: 5}})
+		s.worker.Inject(connecttest.FailTask{Topic: "images", Offset: 5})
 	}
 	s.a.Write(s, "images", kgo.Record{Value: make([]byte, 5000)})
 	s.expect(diagnose.Options{}, diagnose.Failed, diagnose.Found, cause, diagnose.NoNewData)

@@ -194,7 +194,7 @@ func (s *stage) quiet() *stage {
 
 func TestALostRecordStopsTheDrill(t *testing.T) {
 	s := embedded(t)
-	s.b.embedded.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: topic, Offset: 15}})
+	s.b.embedded.Inject(connecttest.DropRecord{Topic: topic, Offset: 15})
 	s.quiet().stopsAt("gate copied: proof failed", drill.There, "")
 }
 

@@ -163,7 +163,7 @@ func FuzzSplit(f *testing.F) {
 		}
 	})
 	f.Fuzz(func(t *testing.T, b []byte) {
-		op := operator{Operator: Operator{ID: "id", Parallelism: 1}, file: "f", readers: []stateHandle{{}}}
+		op := operator{ID: "id", Parallelism: 1, file: "f", readers: []stateHandle{{}}}
 		r := newSourceReader(&op)
 		r.element(b, "f", 0, 0, 0)
 		switch src, err := r.source(&metadata{version: newestMetadata}); {
@@ -221,7 +221,7 @@ func FuzzEnumerator(f *testing.F) {
 		}
 	})
 	f.Fuzz(func(t *testing.T, b []byte, held bool) {
-		op := operator{Operator: Operator{ID: "id", Parallelism: 1}, file: "f", coordinator: b, readers: []stateHandle{{}}}
+		op := operator{ID: "id", Parallelism: 1, file: "f", coordinator: b, readers: []stateHandle{{}}}
 		r := newSourceReader(&op)
 		if held {
 			id, _ := r.topics.id([]byte("orders"))
@@ -257,7 +257,7 @@ func FuzzLegacyElement(f *testing.F) {
 	}
 	f.Add([]byte("\x01\x00\xc6\x01" + legacyClass + "\x01\x00\x00\x01\x82t\x00\x00\x00\x00\x00\x00\x00\x07"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		op := operator{Operator: Operator{ID: "id", Parallelism: 1}, file: "f", legacy: []stateHandle{{name: legacyState}}}
+		op := operator{ID: "id", Parallelism: 1, file: "f", legacy: []stateHandle{{name: legacyState}}}
 		r := newSourceReader(&op)
 		r.legacyElement(b, "f", 0, 0, 0)
 		var e legacyElement
@@ -413,7 +413,7 @@ func FuzzDynamicEnumerator(f *testing.F) {
 		f.Fatalf("only %d enumerators of a DynamicKafkaSource in the fixtures", seeds)
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		op := operator{Operator: Operator{ID: "id", Parallelism: 1}, file: "f", coordinator: b, readers: []stateHandle{{}}}
+		op := operator{ID: "id", Parallelism: 1, file: "f", coordinator: b, readers: []stateHandle{{}}}
 		r := newSourceReader(&op)
 		r.topics.in([]byte("cluster-a"))
 		id, _ := r.topics.id([]byte("orders"))

@@ -298,7 +298,7 @@ func (r *GroupReader) Watch(ctx context.Context, window time.Duration, group str
 	empty := holdsNothing(err)
 	switch {
 	case empty && window > 0:
-		first = &Group{GroupDescription: GroupDescription{ID: group}, At: r.now()}
+		first = &Group{ID: group, At: r.now()}
 	case err != nil:
 		return nil, MovementOver(window), err
 	case window <= 0:

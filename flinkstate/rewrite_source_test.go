@@ -236,7 +236,7 @@ func TestDeletedTopicsAreRemovedFromTheFixtures(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		same(t, f.Name, []offsetmap.Position{{TopicPartition: offsetmap.TopicPartition{Topic: "fresh"}, Next: next(t, 7)}}, is.Sources[0].Partitions)
+		same(t, f.Name, []offsetmap.Position{{Topic: "fresh", Next: next(t, 7)}}, is.Sources[0].Partitions)
 		removed++
 	}
 	if removed < 60 {

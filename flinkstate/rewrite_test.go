@@ -297,10 +297,10 @@ func TestChangesOfARewrite(t *testing.T) {
 		t.Fatal(err)
 	}
 	same(t, "changes", []flinkstate.SplitChange{
-		{TopicPartition: offsetmap.TopicPartition{Topic: "orders", Partition: 0}, How: flinkstate.SplitMoved, From: next(t, 5), To: next(t, 50)},
-		{TopicPartition: offsetmap.TopicPartition{Topic: "orders", Partition: 1}, How: flinkstate.SplitFromMarker, Marker: offsetmap.Earliest, To: next(t, 0)},
-		{TopicPartition: offsetmap.TopicPartition{Topic: "orders", Partition: 2}, How: flinkstate.SplitUnchanged, From: next(t, 7), To: next(t, 7), Stop: next(t, 900), Subtask: 1},
-		{TopicPartition: offsetmap.TopicPartition{Topic: "orders", Partition: 3}, How: flinkstate.SplitKept, From: next(t, 8), To: next(t, 8), Subtask: 1},
+		{Topic: "orders", Partition: 0, How: flinkstate.SplitMoved, From: next(t, 5), To: next(t, 50)},
+		{Topic: "orders", Partition: 1, How: flinkstate.SplitFromMarker, Marker: offsetmap.Earliest, To: next(t, 0)},
+		{Topic: "orders", Partition: 2, How: flinkstate.SplitUnchanged, From: next(t, 7), To: next(t, 7), Stop: next(t, 900), Subtask: 1},
+		{Topic: "orders", Partition: 3, How: flinkstate.SplitKept, From: next(t, 8), To: next(t, 8), Subtask: 1},
 	}, p.Changes())
 	if got := p.Snapshot().Sources[0].Partitions[0].Next; got != next(t, 5) {
 		t.Errorf("the old savepoint stands at %v", got)

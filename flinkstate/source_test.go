@@ -25,7 +25,7 @@ func read(t *testing.T, j job) *flinkstate.Snapshot {
 }
 
 func position(topic string, partition int32) offsetmap.Position {
-	return offsetmap.Position{TopicPartition: offsetmap.TopicPartition{Topic: topic, Partition: partition}}
+	return offsetmap.Position{Topic: topic, Partition: partition}
 }
 
 // A split that has read nothing holds a marker, which never becomes a number

@@ -330,7 +330,7 @@ func TestSymbolicLinksDoNotEscape(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []offsetmap.Position{{TopicPartition: offsetmap.TopicPartition{Topic: "orders"}, Next: next(t, 5)}}
+	want := []offsetmap.Position{{Topic: "orders", Next: next(t, 5)}}
 	if d := gocmp.Diff(want, snap.Sources[0].Partitions, offsets); d != "" {
 		t.Errorf("(-want +got):\n%s", d)
 	}

@@ -62,7 +62,7 @@ func TestCheckOneWriter_ReadsAProofOfAnEarlierVersion(t *testing.T) {
 		f := acceptanceFacts{
 			plan: &offsetmap.Plan{Body: offsetmap.Body{Rows: []offsetmap.Row{{TopicPartition: orders, TargetTopic: "orders"}}, Acceptances: waivers}},
 			proof: &Proof{Outcome: "proven", Partitions: []PartitionProof{
-				{TopicPartition: orders, TargetTopic: "orders", End: at(5), ProofCounts: ProofCounts{Records: 5, Foreign: foreign}},
+				{TopicPartition: orders, TargetTopic: "orders", End: at(5), Records: 5, Foreign: foreign},
 			}},
 			past:     &history.Plan{Start: &journal.Entry{Ends: []journal.PartitionEnd{{TopicPartition: orders, End: at(0)}}}},
 			verified: offsetmap.Known(new(verify.Result)),
@@ -80,7 +80,7 @@ func TestCheckOneWriter_ReadsAProofOfAnEarlierVersion(t *testing.T) {
 
 func TestCheckTopicLayout_RecordsFromBeforeTheJobsStartAreNotChecked(t *testing.T) {
 	t.Parallel()
-	older := assessment{sample: journal.JobSample{Starts: []offsetmap.Position{{TopicPartition: offsetmap.TopicPartition{Topic: "orders"}}}}}
+	older := assessment{sample: journal.JobSample{Starts: []offsetmap.Position{{Topic: "orders"}}}}
 	var j evaluation
 	checkTopicLayout(acceptanceFacts{plan: &offsetmap.Plan{Body: offsetmap.Body{Findings: older.startFindings()}}}, &j)
 	const want = "no record from the old job was checked"

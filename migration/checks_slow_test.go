@@ -69,7 +69,7 @@ func TestEveryCheckOfTheRollbackFiresAndPasses(t *testing.T) {
 			}
 		}, func() { *w = *started(t) }, back},
 		{"rollback/proof-failed", func() {
-			*w = *startedUnder(t, connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Partition: 0, Offset: 25}})
+			*w = *startedUnder(t, connecttest.DropRecord{Topic: "orders", Partition: 0, Offset: 25})
 			if _, err := w.steps.Watch(ctx, w.plan, migration.WatchOptions{Within: time.Minute}); !errors.Is(err, migration.ErrProofFailed) {
 				t.Fatalf("a record was dropped: %v", err)
 			}

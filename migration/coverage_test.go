@@ -67,7 +67,7 @@ func (s *side) writeRange(t *testing.T, tp offsetmap.TopicPartition, from, to in
 }
 
 func (w *fixture) drops(tp offsetmap.TopicPartition, offset int64) {
-	w.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: tp.Topic, Partition: tp.Partition, Offset: offset}})
+	w.worker.Inject(connecttest.DropRecord{Topic: tp.Topic, Partition: tp.Partition, Offset: offset})
 }
 
 func (w *fixture) proves(o migration.WatchOptions) *migration.Proof {
@@ -305,7 +305,7 @@ func TestNothingIsProvenWhileTheSelectedTopicsAreUnknown(t *testing.T) {
 	t.Parallel()
 	w := started(t, discovering)
 	w.source.add(t, offsetmap.TopicPartition{Topic: "payments"}, 5)
-	w.worker.Inject(connecttest.Answer{Requests: connecttest.Requests{Method: "GET", Path: "/connectors/mm2"}, Status: 403, Body: "no", ContentType: "text/plain"})
+	w.worker.Inject(connecttest.Answer{Method: "GET", Path: "/connectors/mm2", Status: 403, Body: "no", ContentType: "text/plain"})
 	p, err := w.steps.Watch(t.Context(), w.plan, aMinute)
 	if !errors.Is(err, migration.ErrNotProven) || p.Outcome != "not-proven" || !strings.Contains(err.Error(), "topics that connector mm2 selects") {
 		t.Errorf("%v, %+v", err, p)

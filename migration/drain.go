@@ -260,8 +260,8 @@ type drain struct {
 
 func (m *Migration) newDrain(topics []string, earlier readers.Census) *drain {
 	return &drain{
-		Drain: readers.Drain{Admin: m.target.Admin, Topics: topics, Census: earlier},
-		m:     m, limit: cmp.Or(m.drainLimit, usualDrainLimit),
+		Admin: m.target.Admin, Topics: topics, Census: earlier,
+		m: m, limit: cmp.Or(m.drainLimit, usualDrainLimit),
 	}
 }
 

@@ -114,7 +114,7 @@ func TestAMissingRecordCannotBeAcknowledgedAndStatusNamesIt(t *testing.T) {
 func TestStatusNamesAFailedTask(t *testing.T) {
 	t.Parallel()
 	w := started(t)
-	w.worker.Inject(connecttest.FailTask{Record: connecttest.Record{Topic: "orders", Offset: 50}})
+	w.worker.Inject(connecttest.FailTask{Topic: "orders", Offset: 50})
 	w.source.produce(t, 0, 1)
 	for failed := false; !failed; time.Sleep(10 * time.Millisecond) {
 		status, err := w.connect.Status(t.Context(), "mm2")

@@ -348,7 +348,7 @@ func TestPartitionsInOnlyTheSavepointOrTheRollbackOffsetsAreReported(t *testing.
 	}
 	b := &FailbackOffsets{}
 	for _, partition := range []int32{0, 1, 2, 3, 9} {
-		b.Partitions = append(b.Partitions, offsetmap.Reverse{TopicPartition: offsetmap.TopicPartition{Topic: "orders", Partition: partition}, Next: next})
+		b.Partitions = append(b.Partitions, offsetmap.Reverse{Topic: "orders", Partition: partition, Next: next})
 	}
 	p, kept, err := prepareSavepoint(plan, b, SavepointFailback{}, nil)
 	if err != nil {
@@ -364,7 +364,7 @@ func TestPartitionsInOnlyTheSavepointOrTheRollbackOffsetsAreReported(t *testing.
 	if want := []string{"orders-0 moved", "orders-1 moved", "orders-2 from-marker", "orders-3 from-marker", "orders-4 kept", "orders-9 added"}; !slices.Equal(how, want) {
 		t.Errorf("splits: %v", how)
 	}
-	b.Partitions = slices.Insert(b.Partitions, 4, offsetmap.Reverse{TopicPartition: offsetmap.TopicPartition{Topic: "orders", Partition: 4}, Next: next})
+	b.Partitions = slices.Insert(b.Partitions, 4, offsetmap.Reverse{Topic: "orders", Partition: 4, Next: next})
 	if _, kept, err := prepareSavepoint(plan, b, SavepointFailback{}, nil); err != nil || len(kept) > 0 {
 		t.Errorf("all of them: %+v, %v", kept, err)
 	}

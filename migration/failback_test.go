@@ -135,7 +135,7 @@ func TestFailbackToTheOldSavepointChecksAllOfItsPartitions(t *testing.T) {
 
 	more := w.requestFrom("20", "32").Snapshot
 	for _, topic := range []string{"pay", "refunds"} {
-		more.Sources[0].Partitions = append(more.Sources[0].Partitions, offsetmap.Position{TopicPartition: offsetmap.TopicPartition{Topic: topic}, Next: offset(t, "6")})
+		more.Sources[0].Partitions = append(more.Sources[0].Partitions, offsetmap.Position{Topic: topic, Next: offset(t, "6")})
 	}
 	_, err = w.failbackToSavepoint(journal.FormOldSavepoint, more, accept("rollback/partition-kept", "pay-0"))
 	w.wantRefused(err, migration.ExitBlocked, "rollback/partition-kept refunds-0")
@@ -243,7 +243,7 @@ func wide(t *testing.T, n int) *migration.FailbackOffsets {
 			topic = "payments"
 		}
 		b.Partitions = append(b.Partitions, offsetmap.Reverse{
-			TopicPartition: offsetmap.TopicPartition{Topic: topic, Partition: int32(i)}, Next: offset(t, strconv.Itoa(1<<33+i)),
+			Topic: topic, Partition: int32(i), Next: offset(t, strconv.Itoa(1<<33+i)),
 		})
 	}
 	return b

@@ -62,7 +62,7 @@ func TestFollowProvesNewRecordsInEachRound(t *testing.T) {
 func TestFollowEndsAtTheFirstFault(t *testing.T) {
 	t.Parallel()
 	w := started(t)
-	w.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Partition: 0, Offset: 51}})
+	w.worker.Inject(connecttest.DropRecord{Topic: "orders", Partition: 0, Offset: 51})
 	w.source.produce(t, 0, 5)
 	var verdicts []error
 	last, err := w.steps.Follow(t.Context(), w.plan, migration.FollowOptions{

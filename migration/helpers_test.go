@@ -290,7 +290,7 @@ func (w *fixture) planFrom(steps *migration.Migration, c0, c1 string) (*offsetma
 func (w *fixture) requestFrom(c0, c1 string) migration.PlanRequest {
 	w.Helper()
 	position := func(p int32, next string) offsetmap.Position {
-		one := offsetmap.Position{TopicPartition: offsetmap.TopicPartition{Topic: "orders", Partition: p}, Unread: offsetmap.Earliest}
+		one := offsetmap.Position{Topic: "orders", Partition: p, Unread: offsetmap.Earliest}
 		if next != "" {
 			one.Next, one.Unread = offset(w.T, next), 0
 		}

@@ -36,7 +36,7 @@ func TestDifferenceNamesWhatChangedInAPlan(t *testing.T) {
 			Acceptances:  []offsetmap.Acceptance{{Check: "c", Scope: "s", Reason: "r", By: "b"}},
 			Findings:     append(stateSays("checkpoint 5; the positions belong to cluster east"), offsetmap.Finding{Check: checkid.FlinkJobEvidence, Scope: "96ac"}),
 			Rows: []offsetmap.Row{{
-				TopicPartition: offsetmap.TopicPartition{Topic: "orders", Partition: 1}, TopicID: offsetmap.TopicID{1}, TargetTopic: "orders",
+				Topic: "orders", Partition: 1, TopicID: offsetmap.TopicID{1}, TargetTopic: "orders",
 				Rule: offsetmap.RuleStored, Next: nextOffset(t, 20), LogEnd: nextOffset(t, 50),
 			}},
 		}
@@ -112,7 +112,7 @@ func TestDifferenceReportsANewGroupCommit(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			row := offsetmap.Row{TopicPartition: offsetmap.TopicPartition{Topic: "orders", Partition: 1}, Next: nextOffset(t, 20)}
+			row := offsetmap.Row{Topic: "orders", Partition: 1, Next: nextOffset(t, 20)}
 			before, after := row, row
 			before.Group, after.Group = c.from, c.to
 			got := difference(offsetmap.Body{Group: c.was, Rows: []offsetmap.Row{before}}, offsetmap.Body{Group: c.now, Rows: []offsetmap.Row{after}})

@@ -106,7 +106,7 @@ func TestAHundredThousandPartitionsFitInBoundedMemory(t *testing.T) {
 	}
 	t.Cleanup(worker.Close)
 	refused := worker.Inject(connecttest.Answer{
-		Requests: connecttest.Requests{Method: http.MethodPatch, Path: "/connectors/*/offsets", Skip: 6, Times: 1}, Status: http.StatusForbidden, Body: "not now", ContentType: "text/plain",
+		Method: http.MethodPatch, Path: "/connectors/*/offsets", Skip: 6, Times: 1, Status: http.StatusForbidden, Body: "not now", ContentType: "text/plain",
 	})
 	told, err := json.Marshal(manyStages{source.ListenAddrs(), target.ListenAddrs(), worker.URL, t.TempDir()})
 	if err != nil {
@@ -229,7 +229,7 @@ func manySnapshot(t *testing.T) *flinkstate.Snapshot {
 	positions := make([]offsetmap.Position, 0, manyTopics*manyEach)
 	for i := range manyTopics {
 		for p := range int32(manyEach) {
-			positions = append(positions, offsetmap.Position{TopicPartition: offsetmap.TopicPartition{Topic: manyTopic(i), Partition: p}, Next: c})
+			positions = append(positions, offsetmap.Position{Topic: manyTopic(i), Partition: p, Next: c})
 		}
 	}
 	return &flinkstate.Snapshot{

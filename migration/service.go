@@ -141,7 +141,7 @@ func isCopying(past *history.View, plan *offsetmap.Plan) bool {
 
 // cutoverOf returns what the journal says about the connector, or nil if it says nothing. The plan may be nil.
 func (m *Migration) cutoverOf(plan *offsetmap.Plan, past *history.View) *service.Cutover {
-	c := &service.Cutover{Record: statetopic.Record{Phase: statetopic.Cutover}}
+	c := &service.Cutover{Phase: statetopic.Cutover}
 	switch isPaused := past.Stop != nil && past.Progress.Stop > 0 && !past.Progress.Started && !past.ReturnedSinceStop(); {
 	case plan == nil && !isPaused && (past.Progress.Started || !past.HasWrites()):
 		return nil

@@ -313,7 +313,7 @@ type statusReading struct {
 func (m *Migration) readConsistently(ctx context.Context, plan *offsetmap.Plan) *statusReading {
 	past := m.readJournal(ctx)
 	for attempt := 1; ; attempt++ {
-		r := &statusReading{observer: observer{m: m, plan: plan, goal: engine.Start}, past: past} // this goal reads every fact
+		r := &statusReading{m: m, plan: plan, goal: engine.Start, past: past} // this goal reads every fact
 		r.read(ctx)
 		past = m.readJournal(ctx)
 		if !past.Since(len(r.past.Entries)).Conflicts() {

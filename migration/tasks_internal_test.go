@@ -39,7 +39,7 @@ func TestExplainStallNamesMissingTargetPartitions(t *testing.T) {
 	defer client.Close()
 	m, plan := &Migration{connect: runningConnect{}, target: Cluster{Admin: kadm.NewClient(client)}}, &offsetmap.Plan{}
 	for p := range int32(6) {
-		plan.Body.Rows = append(plan.Body.Rows, offsetmap.Row{TopicPartition: offsetmap.TopicPartition{Topic: "orders", Partition: p}, TargetTopic: "orders"})
+		plan.Body.Rows = append(plan.Body.Rows, offsetmap.Row{Topic: "orders", Partition: p, TargetTopic: "orders"})
 	}
 	text := m.explainStall(t.Context(), plan, true)
 	for _, want := range []string{"has 3 of 6 partitions", "Alter ACL", "--alter --topic orders --partitions 6"} {

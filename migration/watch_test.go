@@ -60,7 +60,7 @@ func (w *fixture) watchUntil(want map[string]string) (*migration.Proof, error) {
 // no later record shows that it was skipped.
 func TestProgressWithoutRecordsIsNoLag(t *testing.T) {
 	t.Parallel()
-	w := startedUnder(t, connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Partition: 0, Offset: 49}})
+	w := startedUnder(t, connecttest.DropRecord{Topic: "orders", Partition: 0, Offset: 49})
 	proof, err := w.watchUntil(map[string]string{"orders-0": "progress-without-records"})
 	if !errors.Is(err, migration.ErrProgressWithoutRecords) || migration.ExitStatus(err) != migration.ExitProof {
 		t.Fatalf("%v", err)

@@ -68,7 +68,7 @@ func (w *waves) request() migration.PlanRequest {
 	req := w.requestFrom("20", "32")
 	req.Snapshot.CheckpointID++
 	req.Snapshot.Files[0].SHA256 = strings.Repeat("ab", 32)
-	req.Snapshot.Sources[0].Partitions = []offsetmap.Position{{TopicPartition: offsetmap.TopicPartition{Topic: "pay"}, Next: offset(w.T, "6")}}
+	req.Snapshot.Sources[0].Partitions = []offsetmap.Position{{Topic: "pay", Next: offset(w.T, "6")}}
 	req.Earlier = []*offsetmap.Plan{w.first}
 	return req
 }

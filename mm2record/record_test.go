@@ -125,7 +125,7 @@ func TestHostileRecords(t *testing.T) {
 
 func TestTheLastCheckpointCountsAlsoWhenItIsLower(t *testing.T) {
 	all := mm2record.Checkpoints{}
-	f := fields{Kind: "checkpoint", Group: "g", TopicPartition: offsetmap.TopicPartition{Topic: "t"}}
+	f := fields{Kind: "checkpoint", Group: "g", Topic: "t"}
 	for _, n := range []int64{5, 9, 2} {
 		f.UpstreamOffset, _ = offsetmap.Next(n + 100)
 		f.DownstreamOffset, _ = offsetmap.Next(n)

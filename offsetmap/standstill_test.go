@@ -49,7 +49,7 @@ func TestAStandstillNeedsTheRecordsAfterItsOffsets(t *testing.T) {
 func TestAStandstillHasTheFirstIDThatIsKnown(t *testing.T) {
 	t.Parallel()
 	of := func(id TopicID) EarlierPlan {
-		return EarlierPlan{Partitions: []EarlierPartition{{TopicPartition: TopicPartition{Topic: "a"}, TopicID: id}}}
+		return EarlierPlan{Partitions: []EarlierPartition{{Topic: "a", TopicID: id}}}
 	}
 	if got := EarlierTopics([]EarlierPlan{of(TopicID{}), of(TopicID{1}), of(TopicID{2})}); got["a"] != (TopicID{1}) {
 		t.Error(got)

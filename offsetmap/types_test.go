@@ -92,7 +92,7 @@ func TestPositionSaysOneThing(t *testing.T) {
 		"start in a reader": {offsetmap.Position{TopicPartition: p, Next: next(4), Start: next(3)}, false},
 		"other marker":      {offsetmap.Position{TopicPartition: p, Unread: offsetmap.Unknown + 1}, false},
 		"other state":       {offsetmap.Position{TopicPartition: p, State: offsetmap.FinishedOrUnassigned + 1}, false},
-		"bad partition":     {offsetmap.Position{TopicPartition: offsetmap.TopicPartition{Topic: "orders", Partition: -1}, Next: next(4)}, false},
+		"bad partition":     {offsetmap.Position{Topic: "orders", Partition: -1, Next: next(4)}, false},
 		"bad topic":         {offsetmap.Position{Next: next(4)}, false},
 	} {
 		if err := c.position.Validate(); (err == nil) != c.ok {

@@ -136,7 +136,7 @@ func TestSealRefuses(t *testing.T) {
 		"earlier plan, twice":        {earlier(hash, "a-0", "a-0"), "body.earlier[0].partitions[1]: partition a-0 is listed twice"},
 		"earlier plan, not sorted":   {earlier(hash, "a-10", "a-9"), "body.earlier[0].partitions[1]: not sorted"},
 		"earlier plan, negative": {func(b *offsetmap.Body) {
-			b.Earlier = []offsetmap.EarlierPlan{{Digest: hash, Partitions: []offsetmap.EarlierPartition{{TopicPartition: offsetmap.TopicPartition{Topic: "a", Partition: -1}}}}}
+			b.Earlier = []offsetmap.EarlierPlan{{Digest: hash, Partitions: []offsetmap.EarlierPartition{{Topic: "a", Partition: -1}}}}
 		}, "body.earlier[0].partitions[0]: topic a: partition -1 is negative"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -124,7 +124,7 @@ func TestParseCSV(t *testing.T) {
 }
 
 func TestNoRollbackWithoutAnOffset(t *testing.T) {
-	at := []offsetmap.Position{{TopicPartition: offsetmap.TopicPartition{Topic: "t"}}}
+	at := []offsetmap.Position{{Topic: "t"}}
 	_, err := predecessor.EncodeCSV(at)
 	expect(t, nil, err, "!t-0")
 	_, err = predecessor.ConnectOffsets(offsetmap.Predecessor{SourceAlias: "A"}, at)

@@ -194,7 +194,7 @@ func TestForwardingThatMayNotBeTried(t *testing.T) {
 func TestOneWorkerIsOnlyRead(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
-	l.worker.Inject(connecttest.Answer{Requests: connecttest.Requests{Method: "DELETE"}, Status: 403, Body: `{"error_code":403,"message":"read only"}`})
+	l.worker.Inject(connecttest.Answer{Method: "DELETE", Status: 403, Body: `{"error_code":403,"message":"read only"}`})
 	l.want(l.judge())
 }
 

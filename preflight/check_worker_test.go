@@ -422,9 +422,9 @@ func workersBreakages() map[string]breakage {
 			return l.respond("/health", http.StatusServiceUnavailable, `{"status":"starting","message":"Worker is still starting up."}`)
 		},
 		"worker/views-differ": follower(connecttest.Answer{
-			Requests: connecttest.Requests{Method: http.MethodGet, Path: "/connectors"}, Status: http.StatusOK, Body: "{}",
+			Method: http.MethodGet, Path: "/connectors", Status: http.StatusOK, Body: "{}",
 		}),
-		"worker/forwarding": follower(connecttest.ForwardingFailure{Requests: connecttest.Requests{Method: http.MethodDelete}}),
+		"worker/forwarding": follower(connecttest.ForwardingFailure{Method: http.MethodDelete}),
 		"worker/advertised": func(l *lab) func() {
 			second := l.member(l.target, "connect-cluster", "http://connect.example.com/")
 			third := l.member(l.target, "connect-cluster", "http://connect.example.com/")

@@ -41,7 +41,7 @@ func TestAnUnknownFactIsReportedWithItsReason(t *testing.T) {
 	if got := c.whyUnexplained(flinkstate.Compared{TopicPartition: tp, Between: "records"}); got != "" {
 		t.Errorf("read: %q", got)
 	}
-	if got := c.whyUnexplained(flinkstate.Compared{TopicPartition: offsetmap.TopicPartition{Topic: "other"}}); got != "" {
+	if got := c.whyUnexplained(flinkstate.Compared{Topic: "other"}); got != "" {
 		t.Errorf("nobody looked: %q", got)
 	}
 }

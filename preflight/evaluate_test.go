@@ -654,7 +654,7 @@ func TestAShortAnswerAboutOffsetsIsNotTheTruth(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.store(`{"cluster":"source","topic":"payments","partition":9}`, `{"offset":0}`)
-	short := l.worker.Inject(connecttest.ShortOffsets{Requests: connecttest.Requests{Times: 1}})
+	short := l.worker.Inject(connecttest.ShortOffsets{Times: 1})
 	l.want(l.judge(), "block offsets/unplanned payments-9")
 	if short.Hits() == 0 {
 		t.Error("no answer was short")

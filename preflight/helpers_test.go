@@ -340,7 +340,7 @@ func (l *lab) respond(path string, status int, body string) func() {
 		l.root.status, l.root.body = status, body
 		return func() { l.root.status = 0 }
 	}
-	return l.worker.Inject(connecttest.Answer{Requests: connecttest.Requests{Method: http.MethodGet, Path: path}, Status: status, Body: body}).Remove
+	return l.worker.Inject(connecttest.Answer{Method: http.MethodGet, Path: path, Status: status, Body: body}).Remove
 }
 
 // refuse lets the worker fail GET path.

@@ -69,9 +69,10 @@ func (l listingACLs) DescribeACLs(context.Context, *kadm.ACLBuilder) (kadm.Descr
 
 func TestLackingACLs(t *testing.T) {
 	t.Parallel()
-	wanted := []preflight.ACL{{Cluster: "target", Principal: "User:mm2", ToolRight: preflight.ToolRight{
+	wanted := []preflight.ACL{{
+		Cluster: "target", Principal: "User:mm2",
 		Resource: kmsg.ACLResourceTypeTopic, Name: "x.", Prefixed: true, Operations: []kmsg.ACLOperation{kadm.OpDescribe, kadm.OpWrite, kadm.OpCreate},
-	}}}
+	}}
 	allowing := func(name string, pattern kadm.ACLPattern, op kadm.ACLOperation) kadm.DescribeACLsResult {
 		return kadm.DescribeACLsResult{Described: []kadm.DescribedACL{{
 			Principal: "User:mm2", Host: "*", Type: kmsg.ACLResourceTypeTopic, Name: name, Pattern: pattern, Operation: op, Permission: kmsg.ACLPermissionTypeAllow,

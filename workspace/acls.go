@@ -156,7 +156,7 @@ func findConnectGroup(ctx context.Context, cluster config.Cluster, urls []string
 // migration returns the parts of the migration that [Init] would write and that decide the ACLs,
 // without the settings for Rename.
 func (s ACLSetup) migration(p *config.Problems) *config.Migration {
-	m := &config.Migration{File: config.File{
+	m := &config.Migration{
 		Source: s.Source.section(),
 		Target: s.Target.section(),
 		Connect: config.ConnectSection{
@@ -164,7 +164,7 @@ func (s ACLSetup) migration(p *config.Problems) *config.Migration {
 		},
 		Positions: config.PositionsSection{Group: s.Group},
 		Topics:    slices.AppendSeq(slices.Clone(s.Topics), maps.Keys(s.Rename)),
-	}}
+	}
 	m.CheckClusters(p)
 	p.Require("ACLSetup.ConnectPrincipal", s.ConnectPrincipal, "the Kafka principal of the workers and the connector, such as User:mm2")
 	p.Principal("ACLSetup.ConnectPrincipal", s.ConnectPrincipal)

@@ -98,7 +98,7 @@ func (f *follower) round(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	round := &sharedRound{Round: session.Round{OfSet: true, Stores: &f.stores}}
+	round := &sharedRound{OfSet: true, Stores: &f.stores}
 	rows := f.set.statusOf(ctx, &round.Round, members, f.earlier)
 	if len(rows) == 0 && f.remaining != nil {
 		rows = f.remaining()

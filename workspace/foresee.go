@@ -112,7 +112,7 @@ func (n *initializer) runChecks(ctx context.Context) (_ []offsetmap.Finding, err
 		MaxDuplicates:  offsetmap.Attest(duplicates, by, reason),
 	}
 	return s.Steps.Foresee(ctx, migration.CutoverRequest{
-		PlanRequest:  migration.PlanRequest{Group: n.Group, Attestations: attested, Assessment: n.found.Assessment, Copies: n.copies},
+		Group: n.Group, Attestations: attested, Assessment: n.found.Assessment, Copies: n.copies,
 		SavepointDir: m.Flink.SavepointDir, Read: s.ReadSavepoint,
 	})
 }

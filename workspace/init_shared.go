@@ -29,7 +29,7 @@ func (n *initializer) findUsedTargets(ctx context.Context) {
 	var targets []offsetmap.Position
 	for _, t := range n.found.Topics {
 		if t.TargetPartitions > 0 && n.Start == service.Earliest {
-			targets = append(targets, offsetmap.Position{TopicPartition: offsetmap.TopicPartition{Topic: t.Target}})
+			targets = append(targets, offsetmap.Position{Topic: t.Target})
 		}
 	}
 	if len(targets) == 0 {

@@ -116,9 +116,9 @@ func TestForesee_ReturnsTheFindingsThatAnotherHides(t *testing.T) {
 	steps, err := f.open().Steps(t.Context())
 	f.must(err)
 	refused := &assess.Result{Reasons: []assess.Reason{{Verdict: assess.CannotBeReplaced, Text: "it changes values"}}}
-	found, err := steps.Foresee(t.Context(), migration.CutoverRequest{PlanRequest: migration.PlanRequest{
+	found, err := steps.Foresee(t.Context(), migration.CutoverRequest{
 		Assessment: refused, Attestations: offsetmap.Attestations{Isolation: offsetmap.Attest(offsetmap.ReadUncommitted, "li", "the default")},
-	}})
+	})
 	f.must(err)
 	checks := checksOf(slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return f.Severity != offsetmap.Block }))
 	hidden := slices.Contains(checks, checkid.BoundaryContentChanged) || slices.Contains(checks, checkid.BoundaryNotDelivered)

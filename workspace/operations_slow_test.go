@@ -70,7 +70,7 @@ func TestRepair_SkipsARecordWhileItsRestartedTaskIsRunning(t *testing.T) {
 func TestRepair_SkipsOnlyTheRecordThatAWaiverNames(t *testing.T) {
 	s := newIdleClone(t)
 	second := s.sourceEnd("orders") + 6
-	drop := s.Worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: second}})
+	drop := s.Worker.Inject(connecttest.DropRecord{Topic: "orders", Offset: second})
 	first := s.lose("orders")
 	drop.Remove()
 	s.must(s.open().Waive(offsetmap.Acceptance{Check: "connector/records-lost", Scope: fmt.Sprint("orders-0@", first, ":skip"), By: "li", Reason: "nobody needs it"}))

@@ -133,7 +133,7 @@ func TestRollback_DeletesTheTrialOfAKilledCutover(t *testing.T) {
 	_, s.path = s.AddMigration("orders")
 	draft, err := s.open().DryRun(t.Context())
 	s.must(err)
-	deletes := s.Worker.Inject(connecttest.Answer{Requests: connecttest.Requests{Method: "DELETE"}, Status: 400})
+	deletes := s.Worker.Inject(connecttest.Answer{Method: "DELETE", Status: 400})
 	_, err = s.open().Cutover(t.Context(), workspace.CutoverOptions{Approval: migration.Approval{Digest: draft.Digest, By: "li"}})
 	wantText(t, fmt.Sprint(err), "delete the temporary connector")
 	deletes.Remove()

@@ -88,7 +88,7 @@ func (s *service) expire(topic string, below int64) {
 func (s *service) lose(topic string) int64 {
 	s.Idle(topic)
 	offset := s.sourceEnd(topic) + 2
-	drop := s.Worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: topic, Offset: offset}})
+	drop := s.Worker.Inject(connecttest.DropRecord{Topic: topic, Offset: offset})
 	s.write(topic, 10)
 	if _, err := s.open().Watch(s.t.Context(), workspace.WatchOptions{}); !errors.Is(err, migration.ErrProofFailed) {
 		s.t.Fatalf("the watch gives %v, want the lost record", err)
@@ -702,7 +702,7 @@ func TestWatch_AppliesTheFilesAndRestartsFailedTasks(t *testing.T) {
 	until("the refusal", func(r migration.Round) bool { return migration.ExitStatus(r.UpdateErr) == migration.ExitBlocked })
 	undo()
 
-	fail := s.Worker.Inject(connecttest.FailTask{Record: connecttest.Record{Topic: "orders", Offset: s.sourceEnd("orders") + 20}})
+	fail := s.Worker.Inject(connecttest.FailTask{Topic: "orders", Offset: s.sourceEnd("orders") + 20})
 	until("the failed task", func(r migration.Round) bool { return r.Status.Failure == migration.FailureConnector })
 	fail.Remove()
 	until("the restarted task", isSettled)
@@ -824,7 +824,7 @@ func TestUpdate_AnAdoptionElsewhereDoesNotHideAFailedProof(t *testing.T) {
 func TestUpdate_KeepsTheBacklogOfAnAdoptedConnector(t *testing.T) {
 	s := newCopy(t, "earliest")
 	s.Set.Options = impatient()
-	fail := s.Worker.Inject(connecttest.FailTask{Record: connecttest.Record{Topic: s.name}})
+	fail := s.Worker.Inject(connecttest.FailTask{Topic: s.name})
 	if s.keepUp() == nil {
 		t.Fatal("the task has not failed")
 	}
@@ -865,7 +865,7 @@ func TestUpdate_ContinuesACopyThatOnlySeemsNew(t *testing.T) {
 func TestUpdate_DoesNotEndACopyWithAFailedTaskAndABacklog(t *testing.T) {
 	s := newClone(t)
 	s.Idle("orders")
-	s.Worker.Inject(connecttest.FailTask{Record: connecttest.Record{Topic: "orders", Offset: s.sourceEnd("orders") + 2}})
+	s.Worker.Inject(connecttest.FailTask{Topic: "orders", Offset: s.sourceEnd("orders") + 2})
 	s.write("orders", 100)
 	s.expect(migration.StageFailed, migration.ExitNoProgress, "update --dry-run")
 	s.setState("absent")

@@ -68,7 +68,7 @@ func (s Set) Cutover(ctx context.Context, o CutoverOptions) ([]Result[*CutoverRe
 			r.Err = errPaused(m.Value)
 		}
 		if m.Err == nil && m.Value.history().Progress.Started {
-			r.Value = &CutoverResult{CutoverResult: migration.CutoverResult{Stage: migration.StageStarted}}
+			r.Value = &CutoverResult{Stage: migration.StageStarted}
 		}
 	}
 	var paused, others [][]member

@@ -175,7 +175,7 @@ func (run *setInit) readMigrations(ctx context.Context) error {
 	members, err := run.open()
 	ids := map[string]string{} // by brokers
 	for _, file := range members {
-		c := &jobCopy{Result: Result[FoundJob]{Name: file.Name, Path: file.Path}, targets: map[string]string{}, absent: true}
+		c := &jobCopy{Name: file.Name, Path: file.Path, targets: map[string]string{}, absent: true}
 		// A file that still has a TODO may not be valid, but it shows its job and its topics.
 		m := &config.Migration{}
 		_, invalid := config.Read(c.Path, func(decoded *config.Migration) { m = decoded })
@@ -239,7 +239,7 @@ func (run *setInit) assessCluster(ctx context.Context, url string) []*jobCopy {
 		jobs, err = session.ListAllJobs(ctx, client)
 	}
 	if err != nil {
-		return []*jobCopy{{Result: Result[FoundJob]{Name: written[0], Err: err}}}
+		return []*jobCopy{{Name: written[0], Err: err}}
 	}
 	found := make([]*jobCopy, len(jobs))
 	parallel.Each(len(jobs), initsAtOnce, func(i int) {

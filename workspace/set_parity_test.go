@@ -297,7 +297,7 @@ func TestRollback_RefusesBeforeItStopsTheConnector(t *testing.T) {
 	_, path := e.AddMigration("a")
 	w := e.StartAlone(path)
 	e.Idle("a")
-	e.Worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "a", Offset: e.SourceEnd("a") + 2}})
+	e.Worker.Inject(connecttest.DropRecord{Topic: "a", Offset: e.SourceEnd("a") + 2})
 	client, err := kgo.NewClient(kgo.SeedBrokers(e.Source.ListenAddrs()...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {
 		t.Fatal(err)

@@ -27,7 +27,7 @@ func TestSetWatch_ReportsEachProblemOnceAndContinues(t *testing.T) {
 	w.must(errors.Join(os.Mkdir(filepath.Dir(broken), 0o700), os.WriteFile(broken, []byte("nonsense: ["), 0o600)))
 	end, _ := w.proven("orders", 0).Proof.Partitions[0].End.Value()
 	for offset := end; offset < end+1000; offset += 2 {
-		w.Worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: offset}})
+		w.Worker.Inject(connecttest.DropRecord{Topic: "orders", Offset: offset})
 	}
 	all := w.until("the failed proof", func(all roundsByName) bool { return all["orders"].Status.Stage == migration.StageFailed })
 	if r := all["orders"]; !errors.Is(problemOf(r), migration.ErrProofFailed) || r.Unreadable != nil || r.Proof.Outcome == "proven" {
@@ -47,7 +47,7 @@ func TestSetWatch_ReportsEachProblemOnceAndContinues(t *testing.T) {
 		t.Error("the journal grows after a failed proof")
 	}
 
-	w.Worker.Inject(connecttest.Answer{Requests: connecttest.Requests{Path: "/connectors/*/offsets"}, Status: http.StatusForbidden})
+	w.Worker.Inject(connecttest.Answer{Path: "/connectors/*/offsets", Status: http.StatusForbidden})
 	w.until("the failed request for the offsets", func(all roundsByName) bool { return all["audit"].OffsetsErr != nil })
 	w.Worker.Kill()
 	harness.KeepClosed(t, w.Worker.URL)

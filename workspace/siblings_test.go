@@ -431,7 +431,7 @@ func TestNamesakes_AreToldFromARestart(t *testing.T) {
 	e.ShareCluster(orders, payments)
 	ofOrders := openAlone(t, e.AddSibling("orders", orders, e.Sink("eu.orders", "eu.orders")), workspace.Options{})
 	ofPayments := openAlone(t, e.AddSibling("payments", payments, e.Sink("payments", "payments")), workspace.Options{})
-	aboutOther := e.Worker.Inject(connecttest.Delay{Requests: connecttest.Requests{Path: "/connectors/orders/topics"}})
+	aboutOther := e.Worker.Inject(connecttest.Delay{Path: "/connectors/orders/topics"})
 	var atStop atomic.Int64
 	observeSet(e).after = func(event string) {
 		switch event {

@@ -164,7 +164,7 @@ func TestCutoverIsNotDoneIfATaskFailsDuringTheProof(t *testing.T) {
 	o := f.busyAtStart()
 	o.Progress = func(migration.WatchProgress) {
 		f.Worker.Inject(connecttest.Answer{
-			Requests: connecttest.Requests{Path: "/connectors/*/status"}, Status: 200,
+			Path: "/connectors/*/status", Status: 200,
 			Body: `{"name":"copy-orders","connector":{"state":"RUNNING"},"tasks":[{"id":0,"state":"FAILED","trace":"RecordTooLargeException"}]}`,
 		})
 	}
@@ -193,7 +193,7 @@ func TestCutoverProvesRecordsWithoutATimestamp(t *testing.T) {
 	// A wrong copy of such a record still fails.
 	ends, err := kadm.NewClient(source).ListEndOffsets(t.Context(), workspacetest.Topic)
 	f.must(err)
-	f.Worker.Inject(connecttest.AlterRecord{Record: connecttest.Record{Topic: workspacetest.Topic, Partition: 1, Offset: ends[workspacetest.Topic][1].Offset}})
+	f.Worker.Inject(connecttest.AlterRecord{Topic: workspacetest.Topic, Partition: 1, Offset: ends[workspacetest.Topic][1].Offset})
 	f.must(source.ProduceSync(t.Context(), &kgo.Record{Partition: 1, Value: []byte("altered"), Timestamp: time.UnixMilli(-1)}).FirstErr())
 	f.must(f.Produce(t.Context(), 1))
 	_, err = w.Watch(t.Context(), workspace.WatchOptions{})

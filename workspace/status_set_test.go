@@ -103,7 +103,7 @@ func TestSet_Status_HasARowForEachMigration(t *testing.T) { //nolint:tparallel /
 		awaitLag(t, e, "busy", noLag)
 		var metadata atomic.Int64
 		e.Set.Options.SourceKafka = []kgo.Opt{kgo.WithHooks(requestCounter{kmsg.Metadata, &metadata})}
-		asked := e.Worker.Inject(connecttest.Delay{Requests: connecttest.Requests{Path: "/connectors/busy/*"}})
+		asked := e.Worker.Inject(connecttest.Delay{Path: "/connectors/busy/*"})
 		defer asked.Remove()
 		_, _ = statusRowsOf(t, e)
 		if asked.Hits() > 0 || metadata.Load() > 5 {

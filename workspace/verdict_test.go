@@ -265,7 +265,7 @@ func TestRepair_CopiesAGapAgainWhoseNeighborsTheTargetHasDeleted(t *testing.T) {
 	s := newIdleClone(t)
 	s.prove()
 	first := s.sourceEnd("orders")
-	drop := s.Worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: first}})
+	drop := s.Worker.Inject(connecttest.DropRecord{Topic: "orders", Offset: first})
 	targetEnd := func() int64 {
 		ends, err := s.admin(s.Target).ListEndOffsets(t.Context(), "orders")
 		s.must(err)
@@ -341,7 +341,7 @@ func TestRepair_WarnsOfTheConfigIfCopiesAreAltered(t *testing.T) {
 	s.changeByHand("header.converter", converter)
 	s.edit("header.converter", converter)
 	s.adoptAgain()
-	s.Worker.Inject(connecttest.AlterRecord{Record: connecttest.Record{Topic: "orders", Offset: s.sourceEnd("orders") + 1}})
+	s.Worker.Inject(connecttest.AlterRecord{Topic: "orders", Offset: s.sourceEnd("orders") + 1})
 	s.write("orders", 3)
 	s.awaitTargetEnd(s.sourceEnd("orders"))
 
@@ -488,7 +488,7 @@ func TestWatch_ReportsTheProblemOfACopyThatIsNotCompared(t *testing.T) {
 	wantExit("stopped by a person", migration.ExitDrift)
 
 	s.resumeByHand()
-	s.Worker.Inject(connecttest.FailTask{Record: connecttest.Record{Topic: "orders", Offset: s.sourceEnd("orders")}})
+	s.Worker.Inject(connecttest.FailTask{Topic: "orders", Offset: s.sourceEnd("orders")})
 	s.write("orders", 1)
 	s.expect(migration.StageFailed, migration.ExitNoProgress, "update --dry-run")
 	wantExit("failed", migration.ExitNoProgress)

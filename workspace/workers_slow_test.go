@@ -122,7 +122,7 @@ func TestUpdate_ANewCopyReplacesARepairFromAnOffsetThatCannotBeDeleted(t *testin
 		approveUpdate(t, w)
 		return w
 	}
-	loss := worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "audit"}})
+	loss := worker.Inject(connecttest.DropRecord{Topic: "audit"})
 	_, err = copyTo("audit").UpdateWith(ctx, migration.UpdateOptions{Repair: true})
 	if !strings.Contains(fmt.Sprint(err), "make a new copy from earliest into a new target topic") {
 		t.Fatalf("the dry run of the repair has returned %v, want the advice to make a new copy", err)

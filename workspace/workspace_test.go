@@ -294,7 +294,7 @@ func TestCutoverWritesTheEvidenceOfAFailedProof(t *testing.T) {
 		ConfirmDraft: func(context.Context, *migration.Draft) (migration.Approval, error) { return migration.Approval{}, nil },
 		ConfirmPlan: func(ctx context.Context, halted *migration.CutoverResult) (migration.Approval, error) {
 			next, _ := halted.Plan.Body.Rows[0].Next.Value()
-			f.Worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: workspacetest.Topic, Offset: next + 1}})
+			f.Worker.Inject(connecttest.DropRecord{Topic: workspacetest.Topic, Offset: next + 1})
 			return migration.Approval{Digest: halted.Plan.Digest, By: "ana"}, f.Produce(ctx, 5)
 		},
 	})

@@ -124,7 +124,7 @@ func embeddedPair(t *testing.T, version string) *stage {
 	}
 	s.join = func() *stage {
 		// A rebalance takes a moment, and the new worker is ready in the middle of it.
-		rebalance := w.Inject(connecttest.Rebalance{Requests: connecttest.Requests{Path: "/connectors/*/config"}})
+		rebalance := w.Inject(connecttest.Rebalance{Path: "/connectors/*/config"})
 		defer rebalance.Remove()
 		f, err := w.StartFollower()
 		if err != nil {

@@ -118,9 +118,9 @@ func ExampleWorker_Inject() {
 	}
 	defer worker.Close()
 
-	fault := worker.Inject(connecttest.LoseAnswer{Requests: connecttest.Requests{
+	fault := worker.Inject(connecttest.LoseAnswer{
 		Method: "PUT", Path: "/connectors/*/topics/reset", Times: 1,
-	}})
+	})
 	put := func() {
 		req, err := http.NewRequestWithContext(ctx, http.MethodPut, worker.URL+"/connectors/mm2/topics/reset", http.NoBody)
 		if err != nil {

@@ -117,7 +117,7 @@ func TestRequestTimeoutOfAnOldWorkerNamesNoStage(t *testing.T) {
 func TestRebalanceAnswersReadsWith500(t *testing.T) {
 	t.Parallel()
 	s, w := stopped(t)
-	w.Inject(connecttest.Rebalance{Requests: connecttest.Requests{Method: "GET", Path: "/connectors/mm2/config", Times: 1}})
+	w.Inject(connecttest.Rebalance{Method: "GET", Path: "/connectors/mm2/config", Times: 1})
 	r, err := s.try(t.Context(), "GET", "/connectors/mm2/config", nil)
 	if err != nil || r.status != 500 || r.message() != "Request cannot be completed because a rebalance is expected" {
 		t.Errorf("GET config: %s %v", r, err)
@@ -166,8 +166,8 @@ func TestFaultSelectsRequests(t *testing.T) {
 func TestFirstInjectedFaultWins(t *testing.T) {
 	t.Parallel()
 	s, w := stopped(t)
-	first := w.Inject(connecttest.Answer{Requests: connecttest.Requests{Times: 1}, Status: 418, Body: "first"})
-	second := w.Inject(connecttest.Answer{Requests: connecttest.Requests{Times: 1}, Status: 418, Body: "second"})
+	first := w.Inject(connecttest.Answer{Times: 1, Status: 418, Body: "first"})
+	second := w.Inject(connecttest.Answer{Times: 1, Status: 418, Body: "second"})
 	for _, want := range []string{"first", "second"} {
 		if r := s.call(t, "GET", "/", nil); r.body != want {
 			t.Errorf("answer %q, want %q", r.body, want)
@@ -186,7 +186,7 @@ func TestStaleOffsets(t *testing.T) {
 	s, w := stopped(t)
 	s.must(t, http.StatusOK, "PATCH", "/connectors/mm2/offsets", entries(at("orders", 1, 1), at("orders", 3, 3)))
 	s.must(t, http.StatusOK, "PATCH", "/connectors/mm2/offsets", entries(at("orders", 0, 6), at("orders", 1, -1), at("orders", 2, 2)))
-	w.Inject(connecttest.StaleOffsets{Requests: connecttest.Requests{Times: 1}})
+	w.Inject(connecttest.StaleOffsets{Times: 1})
 	old := s.offsets(t, "mm2")
 	want := map[string]string{"source/orders/0": `{"offset":5}`, "source/orders/1": `{"offset":1}`, "source/orders/3": `{"offset":3}`}
 	diff(t, "stale offsets", want, old)
@@ -201,9 +201,9 @@ func TestShortOffsets(t *testing.T) {
 	t.Parallel()
 	s, w := stopped(t)
 	s.must(t, http.StatusOK, "PATCH", "/connectors/mm2/offsets", entries(at("orders", 0, 6), at("orders", 1, 1), at("orders", 2, 2), at("orders", 3, 3)))
-	w.Inject(connecttest.ShortOffsets{Requests: connecttest.Requests{Times: 1}})
+	w.Inject(connecttest.ShortOffsets{Times: 1})
 	diff(t, "short read", map[string]string{"source/orders/0": `{"offset":6}`}, s.offsets(t, "mm2"))
-	w.Inject(connecttest.ShortOffsets{Requests: connecttest.Requests{Times: 1}, Keep: 2})
+	w.Inject(connecttest.ShortOffsets{Times: 1, Keep: 2})
 	if got := s.offsets(t, "mm2"); len(got) != 3 || got["source/orders/0"] != `{"offset":6}` {
 		t.Errorf("short read that keeps two of three new ones: %v", got)
 	}
@@ -216,7 +216,7 @@ func TestShortOffsets(t *testing.T) {
 func TestPartialWrite(t *testing.T) {
 	t.Parallel()
 	s, w := stopped(t)
-	injected := w.Inject(connecttest.PartialWrite{Requests: connecttest.Requests{Method: "PATCH", Path: offsetsPath, Times: 1}, Entries: 2})
+	injected := w.Inject(connecttest.PartialWrite{Method: "PATCH", Path: offsetsPath, Times: 1, Entries: 2})
 	body := entries(at("orders", 0, 7), at("orders", 1, 7), at("orders", 2, 7))
 	s.check(t, "mm2", row{method: "PATCH", path: "/connectors/NAME/offsets", body: body, status: 500, message: "Failed to modify offsets for source connector NAME"})
 	diff(t, "offsets", map[string]string{"source/orders/0": `{"offset":7}`, "source/orders/1": `{"offset":7}`}, s.offsets(t, "mm2"))
@@ -235,7 +235,7 @@ func TestTimedOutWriteArrivesLater(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		s, w := stopped(t)
-		w.Inject(connecttest.RequestTimeout{Requests: connecttest.Requests{Method: "PATCH", Times: 1}, WorkAfter: 300 * time.Millisecond})
+		w.Inject(connecttest.RequestTimeout{Method: "PATCH", Times: 1, WorkAfter: 300 * time.Millisecond})
 		r := s.call(t, "PATCH", "/connectors/mm2/offsets", entries(at("orders", 0, 9)))
 		if r.status != http.StatusInternalServerError || !r.says("Request timed out. ...") {
 			t.Errorf("PATCH: %s", r)
@@ -256,7 +256,7 @@ func TestTimedOutWriteArrivesLater(t *testing.T) {
 func TestCloseEndsLateWork(t *testing.T) {
 	t.Parallel()
 	s, w := stopped(t)
-	w.Inject(connecttest.RequestTimeout{Requests: connecttest.Requests{Method: "PATCH", Times: 1}, WorkAfter: time.Hour})
+	w.Inject(connecttest.RequestTimeout{Method: "PATCH", Times: 1, WorkAfter: time.Hour})
 	if r := s.call(t, "PATCH", "/connectors/mm2/offsets", entries(at("orders", 0, 9))); r.status != http.StatusInternalServerError {
 		t.Errorf("PATCH: %s", r)
 	}
@@ -267,7 +267,7 @@ func TestCloseEndsLateWork(t *testing.T) {
 func TestCloseEndsDelayedRequests(t *testing.T) {
 	t.Parallel()
 	s, w := stopped(t)
-	injected := w.Inject(connecttest.Delay{Requests: connecttest.Requests{Path: "/"}, For: time.Hour})
+	injected := w.Inject(connecttest.Delay{Path: "/", For: time.Hour})
 	failed := make(chan error, 1)
 	go func() {
 		_, err := s.try(t.Context(), "GET", "/", nil)

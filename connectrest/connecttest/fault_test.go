@@ -146,7 +146,7 @@ func TestFailTask(t *testing.T) {
 	s, w := embedded(t)
 	topic(t, s.source, "orders", 1)
 	produce(t, s.source, numbered("orders", 0, 0, 10)...)
-	injected := w.Inject(connecttest.FailTask{Record: connecttest.Record{Topic: "orders", Offset: 6}})
+	injected := w.Inject(connecttest.FailTask{Topic: "orders", Offset: 6})
 	s.create(t, "mm2", "", s.config())
 	s.awaitStates(t, "mm2", "RUNNING/FAILED")
 	if trace := s.status(t, "mm2").Tasks[0].Trace; trace == "" {

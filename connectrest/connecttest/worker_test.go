@@ -307,7 +307,7 @@ func TestConcurrentUse(t *testing.T) {
 	}
 	all.Go(func() {
 		for range 30 {
-			injected := w.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders"}})
+			injected := w.Inject(connecttest.DropRecord{Topic: "orders"})
 			injected.Hits()
 			injected.Remove()
 		}

@@ -172,7 +172,7 @@ func (r *trial) killDuringStop(argv []string) {
 
 // killDuringWrite kills the cutover while it waits for the response to its write of the offsets.
 func (r *trial) killDuringWrite(argv []string) {
-	delay := r.env.Worker.Inject(connecttest.Delay{Requests: connecttest.Requests{Method: http.MethodPatch, Path: "/connectors/*/offsets"}, For: time.Hour})
+	delay := r.env.Worker.Inject(connecttest.Delay{Method: http.MethodPatch, Path: "/connectors/*/offsets", For: time.Hour})
 	defer delay.Remove()
 	r.killWhen(argv, func() bool { return delay.Hits() > 0 && !r.env.JobManager.Running() })
 }

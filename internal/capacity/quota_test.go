@@ -57,7 +57,7 @@ func TestReviewQuotas_WarnsBelowTwiceTheRate(t *testing.T) {
 
 func TestTune_FitsOldSourcesAndEventHubs(t *testing.T) {
 	t.Parallel()
-	l := Load{Partitions: 6, Codec: "lz4", Limits: Limits{StarvesPartitions: true, TargetRequest: eventHubsRequest}}
+	l := Load{Partitions: 6, Codec: "lz4", StarvesPartitions: true, TargetRequest: eventHubsRequest}
 	settings := l.Tune(Choices{Tasks: 2})
 	if fetch, request := settings[keyFetch].Value, settings[mm2config.KeyRequestSize].Value; fetch != "3145728" || request != "1000000" {
 		t.Errorf("fetch.max.bytes is %s and max.request.size is %s, want 3 MiB and 1 MB", fetch, request)

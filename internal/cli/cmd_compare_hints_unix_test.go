@@ -115,7 +115,7 @@ func TestTheCommandOfACauseHasNoPasswordAndKeepsAConnectorsTopics(t *testing.T) 
 		t.Fatal(err)
 	}
 	f.given = flagsGiven(f.flags)
-	r := &compare.Report{Partitions: []compare.Partition{{Topic: "b", Counts: compare.Counts{Copied: 1}}}}
+	r := &compare.Report{Partitions: []compare.Partition{{Topic: "b", Copied: 1}}}
 	got := f.acceptingHint(r, compare.Options{Topics: map[string]string{"a": "a", "b": "b"}}, compare.Options{Topics: map[string]string{"a": "x.a", "b": "b"}})
 	want := "export the password as CONNECT_PASSWORD, and run: " + program.Name + " compare --connect 'https://me:${env:CONNECT_PASSWORD}@connect:8083' --connector 'my mirror' --topic 'a=x.a,b'"
 	if !strings.HasSuffix(got, want) {

@@ -39,7 +39,7 @@ type delayDocument struct {
 }
 
 func (a *app) delayCommand() *cobra.Command {
-	f := delayFlags{Options: delay.Options{HowToAccept: waiveByFlag}}
+	f := delayFlags{HowToAccept: waiveByFlag}
 	var cmd *cobra.Command
 	cmd = a.flowsCommand("delay", "Measure the replication lag of each topic, in seconds",
 		`delay shows the age of the first source record that is not yet copied. It takes two

@@ -168,7 +168,7 @@ func (a *app) offsetsRequest(ctx context.Context, o offsetsFlags) (r offsetsRequ
 	r = offsetsRequest{
 		operator: p.Operator, cluster: p.Cluster, pathMap: p.PathMap, topics: m.Topics, predecessor: p.OfPredecessor(),
 		// Until the level is attested, read_uncommitted is safe: it sees every record that read_committed sees.
-		GroupQuery: session.GroupQuery{Group: p.Group, Cluster: m.SourceCluster, Window: m.GroupWindow, Isolation: offsetmap.ReadUncommitted},
+		Group: p.Group, Cluster: m.SourceCluster, Window: m.GroupWindow, Isolation: offsetmap.ReadUncommitted,
 	}
 	if attested := m.Attest.Isolation; attested != nil && attested.Value != "" {
 		r.Isolation = attested.Value

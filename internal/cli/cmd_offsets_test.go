@@ -309,7 +309,7 @@ func BenchmarkPositionRows(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		rows[i] = offsetmap.Position{TopicPartition: offsetmap.TopicPartition{Topic: "orders-region-1", Partition: int32(i)}, Next: next}
+		rows[i] = offsetmap.Position{Topic: "orders-region-1", Partition: int32(i), Next: next}
 	}
 	rows[7] = offsetmap.Position{TopicPartition: rows[7].TopicPartition, Unread: offsetmap.Earliest}
 	a := &app{out: io.Discard, output: "table"}

@@ -88,7 +88,7 @@ func TestWatch_OnADirectory(t *testing.T) {
 
 func TestSummaryOf_NamesEachKindOfLoss(t *testing.T) {
 	t.Parallel()
-	p := &migration.Proof{ProofCounts: migration.ProofCounts{Altered: 1, OutOfOrder: 2}, Lost: 3}
+	p := &migration.Proof{Altered: 1, OutOfOrder: 2, Lost: 3}
 	got, _ := summaryOf(p)
 	if want := "altered 1, out of order 2, accepted as lost 3"; !strings.HasSuffix(got, want) {
 		t.Errorf("got %q, want it to end with %q", got, want)

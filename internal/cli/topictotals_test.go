@@ -23,8 +23,8 @@ func TestTableOfVeryManyPartitionsIsByTopic(t *testing.T) {
 		for topic := range topics {
 			for p := range 50 {
 				r := offsetmap.Row{
-					TopicPartition: offsetmap.TopicPartition{Topic: fmt.Sprintf("orders-%04d", topic), Partition: int32(p)},
-					Next:           next(int64(10 * (p % 2))), LogStart: next(0), LogEnd: next(25), Lost: int64(p / 49),
+					Topic: fmt.Sprintf("orders-%04d", topic), Partition: int32(p),
+					Next: next(int64(10 * (p % 2))), LogStart: next(0), LogEnd: next(25), Lost: int64(p / 49),
 				}
 				if p > 0 {
 					var err error

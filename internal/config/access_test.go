@@ -15,7 +15,7 @@ import (
 func TestAnAccessThatCannotWorkIsRefusedByItsField(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	for name, text := range map[string]string{"secret": "hunter2\n", "empty": "\n", "lines": "hunter2\nhunter2\n"} {
+	for name, text := range map[string]string{"secret": "hunter2\n", "empty": "\n", "lines": "hunter2\nhunter3\n"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -53,7 +53,7 @@ func TestAPasswordFileThatHoldsMoreThanAPassword(t *testing.T) {
 		"\ufeff h\u00fcnter 2 ": "",
 		"\xff\xfe \x00h\x00\xfc\x00n\x00t\x00e\x00r\x00 \x002\x00 \x00\r\x00\n\x00": "", //nolint:dupword // UTF-16
 		"hunter2\x00":         "a control character",
-		"hunter2\nhunter2\n":  "more than one line",
+		"hunter2\nhunter3\n":  "more than one line",
 		privateKey:            "a key or a certificate",
 		" h\u00fcnter 2 \r\n": "",
 	} {

@@ -22,7 +22,7 @@ func touch(t *testing.T, elements ...string) {
 }
 
 func withState(dir, state string) (*Migration, error) {
-	m := &Migration{File: File{State: StateSection{Dir: state}}}
+	m := &Migration{State: StateSection{Dir: state}}
 	return m, m.resolve(dir)
 }
 
@@ -33,7 +33,7 @@ func TestPathsAreExpanded(t *testing.T) {
 		"~/a": home + "/a", "$HOME/a": home + "/a", "${HOME}/a": home + "/a", "file:///a/b": "/a/b", "file:/a%20b": "/a b",
 		"/a": "/a", "a~": dir + "/a~", "./~/a": dir + "/~/a",
 	} {
-		m := &Migration{File: File{State: StateSection{Dir: written}, Earlier: []string{written}}}
+		m := &Migration{State: StateSection{Dir: written}, Earlier: []string{written}}
 		m.Source.Properties, m.Connect.TokenFile = written, written
 		err := m.resolve(dir)
 		if got := []string{m.State.Dir, m.Earlier[0], m.Source.Properties, m.Connect.TokenFile}; err != nil || !slices.Equal(got, slices.Repeat([]string{want}, 4)) {
@@ -41,7 +41,7 @@ func TestPathsAreExpanded(t *testing.T) {
 		}
 	}
 	for written, want := range map[string]string{"~/sp": home + "/sp", "sp": dir + "/sp", "hdfs:/sp": "hdfs:/sp", "s3://b/sp": "s3://b/sp", "file:/sp": "file:/sp"} {
-		m := &Migration{File: File{Positions: PositionsSection{Savepoint: written}}}
+		m := &Migration{Positions: PositionsSection{Savepoint: written}}
 		if err := m.resolve(dir); err != nil || m.Positions.Savepoint != want {
 			t.Errorf("the savepoint %s: %s, %v; want %s", written, m.Positions.Savepoint, err, want)
 		}

@@ -157,8 +157,10 @@ func TestCompareTable_FailsIfALogIsNotReadInTime(t *testing.T) {
 
 func TestTableComparison_JudgesATableThatWasSpilled(t *testing.T) {
 	t.Parallel()
-	c := tableComparison{Table: wholeTable("prices"), entries: &spill{limit: 64}}
-	c.source = &clusterReader{Cluster: &Cluster{}}
+	c := tableComparison{
+		Table: wholeTable("prices"), entries: &spill{limit: 64},
+		source: &clusterReader{Cluster: &Cluster{}},
+	}
 	defer c.entries.close()
 	const keys = 5000
 	hasher := NewHasher()

@@ -228,8 +228,8 @@ func TestVerdictsOnHardHistories(t *testing.T) {
 		{"a replay before compaction", memoryProof{Setup: compacted, source: updates[990:], target: copiedLog(updates, updates)}, PartitionProven, 1000},
 		{"a short replay at the target's end", memoryProof{source: long, end: 3000, target: copiedLog(long[:3000], long[:250]), window: extent{1024, 256}}, PartitionProven, 250},
 		{"a long replay at the target's end", memoryProof{source: long, end: 3000, target: copiedLog(long[:3000], long[:1500]), window: extent{1024, 256}}, PartitionProven, 1500},
-		{"an aborted transaction on a compacted target", memoryProof{Setup: simcopy.Setup{TargetCompacted: true}, source: long[:20], target: long[:10], aborted: 11}, PartitionPending, 0},
-		{"a second writer is ahead of the copy", memoryProof{Setup: simcopy.Setup{SecondWriter: true}, source: long[:2], target: []simcopy.Record{long[0], rec(1, "k1", "v1", 999)}}, PartitionPending, 0},
+		{"an aborted transaction on a compacted target", memoryProof{TargetCompacted: true, source: long[:20], target: long[:10], aborted: 11}, PartitionPending, 0},
+		{"a second writer is ahead of the copy", memoryProof{SecondWriter: true, source: long[:2], target: []simcopy.Record{long[0], rec(1, "k1", "v1", 999)}}, PartitionPending, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			p, _ := tt.run(t, rand.New(rand.NewPCG(1, 1)))
@@ -274,7 +274,7 @@ func TestDuplicatesAreCountedWhenSearchesAndRechecksOverlap(t *testing.T) {
 				target = append(target, rec(0, "other", strconv.Itoa(len(target)), 99999))
 			}
 		}
-		m := memoryProof{Setup: simcopy.Setup{SecondWriter: true}, source: source, end: int64(end), target: copiedLog(target), window: extent{4 + r.IntN(12), 2 + r.IntN(4)}}
+		m := memoryProof{SecondWriter: true, source: source, end: int64(end), target: copiedLog(target), window: extent{4 + r.IntN(12), 2 + r.IntN(4)}}
 		if p, _ := m.run(t, r); p.Outcome != PartitionProven || p.Counts.Repeated != duplicates {
 			t.Fatalf("seed %d: %s (%s), %+v; want proven with %d duplicates", seed, p.Outcome, p.Reason, p.Counts, duplicates)
 		}

@@ -121,7 +121,7 @@ type Excerpt struct {
 func (c *Cluster) record(r *Record, in *kgo.Record) *Record {
 	raw := c.hash.Bytes(in.Value)
 	*r = Record{
-		Content:       Content{Value: raw, Key: c.hash.Bytes(in.Key), Time: in.Timestamp.UnixMilli()},
+		Value: raw, Key: c.hash.Bytes(in.Key), Time: in.Timestamp.UnixMilli(),
 		Position:      Position{in.Partition, in.Offset},
 		Bytes:         raw,
 		Size:          int32(len(in.Key) + len(in.Value)),

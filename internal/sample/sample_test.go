@@ -19,7 +19,7 @@ import (
 // originals returns five records with every part, and with values that are all different or all equal.
 func originals(distinct bool) (all []*sample.Record) {
 	for i := range uint64(5) {
-		r := &sample.Record{Content: sample.Content{Value: 1, Key: 10 + i, Headers: 20 + i, Time: int64(30 + i)}}
+		r := &sample.Record{Value: 1, Key: 10 + i, Headers: 20 + i, Time: int64(30 + i)}
 		if distinct {
 			r.Value += i
 		}
@@ -102,7 +102,7 @@ func TestIndexMatchesARecordWithoutATimestampAtAnyTime(t *testing.T) {
 	t.Parallel()
 	index := sample.NewIndex(originals(false), sample.Timestamp)
 	for at, want := range map[int64]int{-1: 5, 30: 1, 29: 0} {
-		if got := len(index.Like(&sample.Record{Content: sample.Content{Value: 1, Time: at}})); got != want {
+		if got := len(index.Like(&sample.Record{Value: 1, Time: at})); got != want {
 			t.Errorf("at time %d: %d records are alike, want %d", at, got, want)
 		}
 	}

@@ -10,14 +10,14 @@ import (
 
 // startedTopic returns a topic whose partition 0 is copied from source offset 100 and target offset 40.
 func startedTopic() *Topic {
-	return &Topic{Topic: statetopic.Topic{Start: map[int32]statetopic.Position{0: {Source: 100, Target: 40}}}, beginsAtZero: true}
+	return &Topic{Start: map[int32]statetopic.Position{0: {Source: 100, Target: 40}}, beginsAtZero: true}
 }
 
 func TestTopic_PartitionIsOpenOnlyIfItsStartIsKnown(t *testing.T) {
 	forgotten := startedTopic()
 	forgotten.Adopted = true
 	forgotten.IsForgotten = true
-	adopted := &Topic{Topic: statetopic.Topic{Adopted: true}, Progress: statetopic.TopicProgress{Adopted: 2}}
+	adopted := &Topic{Adopted: true, Progress: statetopic.TopicProgress{Adopted: 2}}
 	for name, c := range map[string]struct {
 		topic     *Topic
 		partition int32
@@ -104,7 +104,7 @@ func TestTakeProgress_ForgetsTheWriterThatAComparisonFromAnotherStartHasSeen(t *
 	planned := statetopic.Position{Source: 160, Target: 28}
 	saved := statetopic.TopicProgress{OtherWriter: "a sign", Partitions: map[int32]statetopic.PartitionProgress{0: {Start: planned}}}
 	for start, want := range map[statetopic.Position]string{planned: "a sign", {Source: 28, Target: 28}: ""} {
-		topic := Topic{Topic: statetopic.Topic{Start: map[int32]statetopic.Position{0: start}}}
+		topic := Topic{Start: map[int32]statetopic.Position{0: start}}
 		topic.takeProgress(saved)
 		if got := topic.Progress.OtherWriter; got != want {
 			t.Errorf("with the start %v, the sign is %q, want %q", start, got, want)

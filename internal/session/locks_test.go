@@ -19,7 +19,7 @@ func (f onWrite) Write(p []byte) (int, error) {
 
 func TestSession_AwaitLocks_WaitsForTheHolderAndKeepsNoLock(t *testing.T) {
 	t.Parallel()
-	m := &config.Migration{File: config.File{State: config.StateSection{Dir: t.TempDir()}}}
+	m := &config.Migration{State: config.StateSection{Dir: t.TempDir()}}
 	release, err := statedir.TakeLock(t.Context(), m.State.Dir, "copy", program.User())
 	if err != nil {
 		t.Fatal(err)

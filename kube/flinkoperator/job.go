@@ -56,9 +56,9 @@ func (j *Job) State(ctx context.Context) (State, error) {
 	s := State{
 		Stopped: r.isSuspended(), JobManagerGone: r.jobManagerGone(),
 		Savepoint: r.finalSavepoint(), SavepointDir: r.setting(flinkrest.SavepointDirKeys()...),
+		Suspended: r.Spec.Job.State == suspended,
+		GitOps:    r.Metadata.GitOpsOwner(),
 	}
-	s.Suspended = r.Spec.Job.State == suspended
-	s.GitOps = r.Metadata.GitOpsOwner()
 	s.JobManagerStays = j.hasJobManager() && !s.JobManagerGone && r.setting(shutdownTTL) != atOnce
 	s.SuspendCommand = j.kubectl(j.suspension())
 	if s.Job.ID = flinkrest.JobID(r.Status.Job.ID); s.Job.ID == "" {

@@ -109,7 +109,7 @@ func (l *leaseLock) Acquire(ctx context.Context, who lock.Owner) (lock.Handle, e
 	now, server, err := l.read(ctx)
 	switch {
 	case errors.Is(err, kube.ErrNotFound):
-		now = lease{TypeMeta: metav1.TypeMeta{APIVersion: "coordination.k8s.io/v1", Kind: "Lease"}, Metadata: metav1.ObjectMeta{Name: l.name, Namespace: l.namespace}}
+		now = lease{APIVersion: "coordination.k8s.io/v1", Kind: "Lease", Metadata: metav1.ObjectMeta{Name: l.name, Namespace: l.namespace}}
 	case err != nil:
 		return nil, err
 	default:

@@ -56,7 +56,7 @@ func TestJournalKeepsOrderAndEveryField(t *testing.T) {
 	full.Tool = &offsetmap.Tool{Name: "runbook", Version: "v1"}
 	full.Request = &Request{Method: "PUT", Path: "/connectors/mm2/resume", BodyDigest: "sha256:y", Partitions: 2}
 	full.File = "sha256:z"
-	full.Ends = []PartitionEnd{{TopicPartition: offsetmap.TopicPartition{Topic: "orders", Partition: 3}, End: end}}
+	full.Ends = []PartitionEnd{{Topic: "orders", Partition: 3, End: end}}
 	appendAll(t, j, entry("create"), full)
 	got, err := NewFile(path).Read(t.Context())
 	if err != nil {

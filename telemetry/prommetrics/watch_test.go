@@ -65,10 +65,10 @@ func TestOnlyADecidedPartitionChangesTheCountsOfFaults(t *testing.T) {
 	t.Parallel()
 	m := NewWatch(time.Now)
 	m.Proof(&migration.Proof{
-		ProofCounts: migration.ProofCounts{Missing: 51, Altered: 2, OutOfOrder: 3},
+		Missing: 51, Altered: 2, OutOfOrder: 3,
 		Partitions: []migration.PartitionProof{
-			{Outcome: "failed", ProofCounts: migration.ProofCounts{Missing: 1}},
-			{Outcome: "pending", ProofCounts: migration.ProofCounts{Missing: 50, Altered: 2, OutOfOrder: 3}},
+			{Outcome: "failed", Missing: 1},
+			{Outcome: "pending", Missing: 50, Altered: 2, OutOfOrder: 3},
 		},
 	})
 	want := func(byState map[string]float64) {
@@ -80,7 +80,7 @@ func TestOnlyADecidedPartitionChangesTheCountsOfFaults(t *testing.T) {
 		}
 	}
 	want(map[string]float64{"missing": 1, "altered": 0, "out-of-order": 0, "pending": 52})
-	m.Progress(migration.WatchProgress{ProofCounts: migration.ProofCounts{Copied: 9, Altered: 4}})
+	m.Progress(migration.WatchProgress{Copied: 9, Altered: 4})
 	want(map[string]float64{"missing": 1, "altered": 0, "copied": 9})
 }
 
@@ -136,7 +136,7 @@ func TestTheAgeOfAStoredOffsetBeginsWhenItChanges(t *testing.T) {
 	plan := &offsetmap.Plan{}
 	plan.Body.Connector.SourceAlias = "source"
 	for partition := range int32(2) { // Connect has no offset for the second partition
-		plan.Body.Rows = append(plan.Body.Rows, offsetmap.Row{TopicPartition: offsetmap.TopicPartition{Topic: "orders", Partition: partition}})
+		plan.Body.Rows = append(plan.Body.Rows, offsetmap.Row{Topic: "orders", Partition: partition})
 	}
 	m := NewWatch(func() time.Time { return now })
 	for _, step := range []struct {

@@ -22,7 +22,7 @@ func Example() {
 
 	// A Migration made with migration.WithObserver(observer) makes these calls when a record is lost.
 	ctx, end := observer.BeginStep(context.Background(), migration.Step{Name: "watch", Connector: "mm2", Plan: "sha256:4f1c"})
-	observer.Compared(ctx, &migration.Proof{Connector: "mm2", Plan: "sha256:4f1c", Outcome: "failed", ProofCounts: migration.ProofCounts{Records: 48, Copied: 47, Missing: 1}})
+	observer.Compared(ctx, &migration.Proof{Connector: "mm2", Plan: "sha256:4f1c", Outcome: "failed", Records: 48, Copied: 47, Missing: 1})
 	observer.Journaled(ctx, journal.Entry{Connector: "mm2", Plan: "sha256:4f1c", Act: "watch", Phase: journal.PhaseFailed, By: "li"})
 	end(migration.StepResult{Err: migration.ErrProofFailed, Duration: 3 * time.Second})
 

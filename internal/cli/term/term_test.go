@@ -88,7 +88,7 @@ func TestProgressOfAWatch(t *testing.T) {
 		p := &Progress{to: to, now: func() time.Time { return now }}
 		for n := range 31 { // once a second
 			now = at.Add(time.Duration(n) * time.Second)
-			p.Show(migration.WatchProgress{Partitions: 5, Decided: n % 5, Unread: 200, ProofCounts: migration.ProofCounts{Records: 100, Copied: int64(n)}})
+			p.Show(migration.WatchProgress{Partitions: 5, Decided: n % 5, Unread: 200, Records: 100, Copied: int64(n)})
 		}
 		return p
 	}

@@ -8,13 +8,12 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/flinkmm2/flinkmm2/internal/sample"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // letter returns a record that may repeat. Each letter has its own timestamp.
 func letter(i int, partition int32) *sample.Record {
 	content := sample.Content{Value: uint64(1 + i), Key: uint64(100 + i), Time: int64(1000 + i)}
-	return &sample.Record{Content: content, Position: sample.Position{Partition: partition}, Size: 1}
+	return &sample.Record{Content: content, Partition: partition, Size: 1}
 }
 
 // A log made of few letters has equal records everywhere. Small logs are fully known, so
@@ -33,7 +32,7 @@ func TestAnyFewLettersAreJudgedAsCountingDoes(t *testing.T) {
 		for n := range int32(rapid.IntRange(1, 3).Draw(t, "partitions")) {
 			log := logOf.Draw(t, fmt.Sprintf("source %d", n))
 			c := rapid.IntRange(0, len(log)).Draw(t, fmt.Sprintf("C of %d", n))
-			p := &partition{TopicPartition: offsetmap.TopicPartition{Topic: "t", Partition: n}, c: int64(c), complete: true}
+			p := &partition{Topic: "t", Partition: n, c: int64(c), complete: true}
 			for i, l := range log {
 				switch one := letter(l, n); {
 				case i >= c:

@@ -65,7 +65,7 @@ func (all pieces) note(r *kgo.Record) {
 	case r.Value == nil:
 		delete(all, key)
 	case all[key] == nil: // a write may be repeated
-		all[key] = &piece{entry: entry{value: r.Value, offset: r.Offset, at: r.Timestamp}}
+		all[key] = &piece{value: r.Value, offset: r.Offset, at: r.Timestamp}
 	}
 }
 

@@ -74,7 +74,7 @@ func (c afterStop) Stop(ctx context.Context, name string) error {
 }
 
 func (w *world) refuse(method, path string) (fix func()) {
-	return w.Worker.Inject(connecttest.Answer{Requests: connecttest.Requests{Method: method, Path: path}, Status: http.StatusForbidden}).Remove
+	return w.Worker.Inject(connecttest.Answer{Method: method, Path: path, Status: http.StatusForbidden}).Remove
 }
 
 // wantRepeat requires an error with some phrases, whose next step is the same command.

@@ -152,7 +152,7 @@ func (u *updater) rewindReplaced(ctx context.Context, topics []*service.Topic, s
 			}
 			gaps[tp] = append(gaps[tp], gap)
 		}
-		trial := &service.Topic{Topic: statetopic.Topic{Target: t.Target, Start: map[int32]statetopic.Position{}}, Name: t.Name, SourceTopic: t.SourceTopic, TargetTopic: t.TargetTopic}
+		trial := &service.Topic{Target: t.Target, Start: map[int32]statetopic.Position{}, Name: t.Name, SourceTopic: t.SourceTopic, TargetTopic: t.TargetTopic}
 		for _, partition := range t.SourceTopic.Partitions {
 			start := statetopic.Position{Source: service.ValueOf(source[t.SourceOf(partition)].Start)}
 			if !t.TargetWasReplaced() { // the copies of the earlier topic need not be read

@@ -200,7 +200,7 @@ func TestRun_RepairNamesTheGapOfAPartitionThatARecreatedTopicLacks(t *testing.T)
 			c.Client.ForceMetadataRefresh()
 		}
 		time.Sleep(time.Minute) // the connector finds the partition
-		w.Worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: orders.Topic, Partition: 1, Offset: 4}})
+		w.Worker.Inject(connecttest.DropRecord{Topic: orders.Topic, Partition: 1, Offset: 4})
 		w.Write(w.Source, 1, 10)
 		_, err := w.dryRunRepair()
 		w.Must(err)
@@ -278,7 +278,7 @@ func TestRun_RepairSkipsAValidRecordOnlyIfARefusedOneFitsIntoItsBatch(t *testing
 			w.Must(w.Target.CreateTopic(orders.Topic, 1, map[string]string{"cleanup.policy": "compact"}))
 			w.Config["producer.override.batch.size"] = "0"
 			w.StartConnector()
-			w.Worker.Inject(connecttest.FailTask{Record: connecttest.Record{Topic: orders.Topic}})
+			w.Worker.Inject(connecttest.FailTask{Topic: orders.Topic})
 			valid := &kgo.Record{Topic: orders.Topic, Key: []byte("key"), Value: make([]byte, 20)}
 			withoutKey := &kgo.Record{Topic: orders.Topic, Value: make([]byte, size)}
 			w.Must(w.Source.Client.ProduceSync(t.Context(), valid, withoutKey).FirstErr())

@@ -228,7 +228,7 @@ func (u *updater) onlyRestarts() bool {
 
 // decide reads the servers, and finds the difference.
 func decide(ctx context.Context, c *service.Connector, req Request) (*updater, error) {
-	u := &updater{Update: Update{Digest: "none", AddedIDs: map[string]int{}}, req: req}
+	u := &updater{Digest: "none", AddedIDs: map[string]int{}, req: req}
 	var err error
 	if u.Snapshot, err = c.Read(ctx); err != nil {
 		return u, err

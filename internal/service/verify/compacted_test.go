@@ -45,7 +45,7 @@ func TestRun_CountsALostTombstoneAsOneMissingRecord(t *testing.T) {
 				if tt.cleansBefore {
 					w.Source.Compact()
 				}
-				w.Worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: orders.Topic, Offset: 5}})
+				w.Worker.Inject(connecttest.DropRecord{Topic: orders.Topic, Offset: 5})
 				w.update("deleted= a=3 a=4 b=2")
 				if tt.cleansAfter {
 					w.Source.Compact()

@@ -262,7 +262,7 @@ func TestRun_ReportsAnOpenTransactionAfterDuplicates(t *testing.T) {
 		w.Config["source.consumer.isolation.level"] = "read_committed"
 		_, err := w.Connect.ReplaceConfig(w.T.Context(), virtual.Connector, w.Config)
 		w.Must(err)
-		w.Worker.Inject(connecttest.RepeatRecord{Record: connecttest.Record{Topic: orders.Topic, Offset: 1}})
+		w.Worker.Inject(connecttest.RepeatRecord{Topic: orders.Topic, Offset: 1})
 		w.Write(w.Source, 0, 3)
 
 		producer, err := kgo.NewClient(append(w.Source.Options, kgo.TransactionalID("app"))...)

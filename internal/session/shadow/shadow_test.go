@@ -39,7 +39,7 @@ type world struct {
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
-	w := &world{T: t, Site: Site{Ledger: filepath.Join(t.TempDir(), "ledger.json"), FlushTimeout: time.Millisecond}}
+	w := &world{T: t, Ledger: filepath.Join(t.TempDir(), "ledger.json"), FlushTimeout: time.Millisecond}
 	cluster, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "orders"))
 	w.must(err)
 	t.Cleanup(cluster.Close)

@@ -64,8 +64,10 @@ func (v *View) EarlierHistories(earlier []offsetmap.EarlierPlan) map[string]engi
 
 // Plan returns what the journal says about the plan with the digest, which need not be in the journal.
 func (v *View) Plan(digest string) *Plan {
-	r := replay{digest: digest, progress: progressRecord{}, includesPlan: map[string]bool{}}
-	r.Proofs = newProofs()
+	r := replay{
+		digest: digest, progress: progressRecord{}, includesPlan: map[string]bool{},
+		Proofs: newProofs(),
+	}
 	r.OtherTopics, r.TargetIDs = map[string]int{}, map[string]offsetmap.TopicID{}
 	for _, e := range v.own {
 		r.addConnectorEntry(e)

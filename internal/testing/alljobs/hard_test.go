@@ -25,7 +25,7 @@ func TestAChainOfTwoJobs(t *testing.T) {
 	far := *s
 	far.Lab = lab.Start(t, lab.Options{TargetID: thirdID})
 	a, b, c := s.Source, s.Target, far.Target
-	first := &job{Copy: flinklab.Copy{From: "orders", To: "orders-b"}}
+	first := &job{From: "orders", To: "orders-b"}
 	s.prepare(tick, first)
 	createTopics(t, c, "orders-c")
 	session := s.startFlink(flinklab.Flink1Tables, func(_ string, send func()) { send() })
@@ -66,7 +66,7 @@ func TestAChainOfTwoJobs(t *testing.T) {
 func TestACompactedTopicWithAnEmptiedSegment(t *testing.T) {
 	cleaner := lab.Properties{"log.cleaner.backoff.ms": "200"}
 	s := newStage(t, lab.Options{Source: cleaner, Target: cleaner})
-	j := &job{Copy: flinklab.Copy{From: "prices"}, idle: true}
+	j := &job{From: "prices", idle: true}
 	s.prepare(tick, j)
 	target := client(t, s.Target)
 	defer target.Close()

@@ -34,11 +34,11 @@ type job struct {
 func fewJobs() []*job {
 	const version = flinklab.Flink1Tables
 	return []*job{
-		{version: version, Copy: flinklab.Copy{From: "orders"}},
-		{version: version, Copy: flinklab.Copy{From: "payments", AlsoTo: "payments_archive"}},
-		{version: version, Copy: flinklab.Copy{From: "clicks-eu", Name: "copy-clicks"}},
-		{version: version, Copy: flinklab.Copy{From: "clicks-us", Name: "copy-clicks"}, idle: true},
-		{version: version, Copy: flinklab.Copy{From: "logins", Kind: flinklab.Filter}},
+		{version: version, From: "orders"},
+		{version: version, From: "payments", AlsoTo: "payments_archive"},
+		{version: version, From: "clicks-eu", Name: "copy-clicks"},
+		{version: version, From: "clicks-us", Name: "copy-clicks", idle: true},
+		{version: version, From: "logins", Kind: flinklab.Filter},
 	}
 }
 
@@ -46,32 +46,33 @@ func fewJobs() []*job {
 func twentyJobs() []*job {
 	const old, usual, newest = flinklab.Flink115, flinklab.Flink1Tables, flinklab.Flink2
 	return append(fewJobs(), []*job{
-		{version: usual, Copy: flinklab.Copy{From: "invoices", Guarantee: offsetmap.SinkExactlyOnce}},
-		{version: usual, Copy: flinklab.Copy{From: "refunds", Kind: flinklab.SQLJSON}},
+		{version: usual, From: "invoices", Guarantee: offsetmap.SinkExactlyOnce},
+		{version: usual, From: "refunds", Kind: flinklab.SQLJSON},
 
-		{version: old, Copy: flinklab.Copy{From: "accounts"}},
-		{version: old, Copy: flinklab.Copy{From: "carts", Kind: flinklab.ValueOnly}},
-		{version: old, Copy: flinklab.Copy{From: "coupons", To: "coupons_dr"}},
-		{version: old, Copy: flinklab.Copy{From: "prices", Kind: flinklab.SQLRaw}},
-		{version: old, Copy: flinklab.Copy{From: "reviews"}},
-		{version: old, Copy: flinklab.Copy{Topics: []string{"stock-north", "stock-south"}, Name: "copy-stock"}},
+		{version: old, From: "accounts"},
+		{version: old, From: "carts", Kind: flinklab.ValueOnly},
+		{version: old, From: "coupons", To: "coupons_dr"},
+		{version: old, From: "prices", Kind: flinklab.SQLRaw},
+		{version: old, From: "reviews"},
+		{version: old, Topics: []string{"stock-north", "stock-south"}, Name: "copy-stock"},
 
-		{version: newest, Copy: flinklab.Copy{
-			Kind: flinklab.SQLRaw, Name: "copy-shipping", Topics: []string{"parcels", "routes", "vans"}, Renames: map[string]string{"routes": "routes_dr"},
-		}},
-		{version: newest, Copy: flinklab.Copy{From: "ledger", Guarantee: offsetmap.SinkExactlyOnce}},
-		{version: newest, Copy: flinklab.Copy{From: "mails", Kind: flinklab.ValueOnly}},
-		{version: newest, Copy: flinklab.Copy{From: "returns"}},
-		{version: newest, Copy: flinklab.Copy{From: "searches", Parallelism: 2}},
-		{version: newest, Copy: flinklab.Copy{From: "sessions"}},
-		{version: newest, Copy: flinklab.Copy{From: "tickets"}},
+		{
+			version: newest,
+			Kind:    flinklab.SQLRaw, Name: "copy-shipping", Topics: []string{"parcels", "routes", "vans"}, Renames: map[string]string{"routes": "routes_dr"},
+		},
+		{version: newest, From: "ledger", Guarantee: offsetmap.SinkExactlyOnce},
+		{version: newest, From: "mails", Kind: flinklab.ValueOnly},
+		{version: newest, From: "returns"},
+		{version: newest, From: "searches", Parallelism: 2},
+		{version: newest, From: "sessions"},
+		{version: newest, From: "tickets"},
 	}...)
 }
 
 // plainJobs returns n exact copies of one topic each.
 func plainJobs(prefix string, n int) (jobs []*job) {
 	for i := range n {
-		jobs = append(jobs, &job{version: flinklab.Flink1Tables, Copy: flinklab.Copy{From: fmt.Sprintf("%s-%02d", prefix, i)}})
+		jobs = append(jobs, &job{version: flinklab.Flink1Tables, From: fmt.Sprintf("%s-%02d", prefix, i)})
 	}
 	return jobs
 }

@@ -17,7 +17,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
@@ -192,7 +191,7 @@ func TestSecuredStatusUnderTransactionsAndBursts(t *testing.T) {
 	s := newSecured(t, oldestKafka, newestWithZooKeeperOnly)
 	defer s.holdServers()
 	bursts := plainJobs("clicks", 1)[0]
-	transactions := &job{idle: true, Copy: flinklab.Copy{From: "payments", Consumer: map[string]string{"isolation.level": "read_committed"}}}
+	transactions := &job{idle: true, From: "payments", Consumer: map[string]string{"isolation.level": "read_committed"}}
 	s.prepare(tick, bursts, transactions)
 	s.startJobs(bursts, transactions)
 	var writing sync.WaitGroup

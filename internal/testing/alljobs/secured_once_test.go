@@ -15,7 +15,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -36,7 +35,7 @@ func TestSecuredExactlyOnce(t *testing.T) {
 	s.workerSettings = lab.Properties{
 		"exactly.once.source.support": "enabled", "session.timeout.ms": "6000", "heartbeat.interval.ms": "1000", "scheduled.rebalance.max.delay.ms": "30000",
 	}
-	c := &onceCopy{secured: s, name: "copy-payments", job: &job{Copy: flinklab.Copy{From: "payments", Guarantee: offsetmap.SinkExactlyOnce}}}
+	c := &onceCopy{secured: s, name: "copy-payments", job: &job{From: "payments", Guarantee: offsetmap.SinkExactlyOnce}}
 	s.prepare(tick, c.job)
 	s.startJobs(c.job)
 	var err error
@@ -218,7 +217,7 @@ func TestSecuredExactlyOnceOnWorkersOfTheSource(t *testing.T) {
 			s.workerSettings[prefix+key] = value
 		}
 	}
-	j := &job{Copy: flinklab.Copy{From: "refunds", Guarantee: offsetmap.SinkExactlyOnce, Consumer: map[string]string{"isolation.level": "read_committed"}}}
+	j := &job{From: "refunds", Guarantee: offsetmap.SinkExactlyOnce, Consumer: map[string]string{"isolation.level": "read_committed"}}
 	s.prepare(tick, j)
 	s.startJobs(j)
 

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -21,7 +20,7 @@ func TestSecuredCutoverOnOldBrokers(t *testing.T) {
 func cutOverSecured(t *testing.T, sourceVersion, targetVersion string) (pauses []float64) {
 	s := newSecured(t, sourceVersion, targetVersion)
 	defer s.holdServers()
-	exactlyOnce := &job{Copy: flinklab.Copy{From: "payments", Guarantee: offsetmap.SinkExactlyOnce}}
+	exactlyOnce := &job{From: "payments", Guarantee: offsetmap.SinkExactlyOnce}
 	jobs := append(plainJobs("orders", 3), exactlyOnce)
 	s.prepare(tick, jobs...)
 	s.startJobs(jobs...)

@@ -18,7 +18,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
-	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
 	"github.com/flinkmm2/flinkmm2/internal/testing/harness"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -169,10 +168,10 @@ func (s *stage) startJob(j *job, atLatest bool) *flinktest.Cluster {
 // cutOver replaces four jobs. The rollback window of the clicks has passed, and the ledger has its own limit on duplicates.
 func (s *site) cutOver(ledgerDuplicates int) {
 	jobs := []*job{
-		{Copy: flinklab.Copy{From: "orders", To: "orders_dr"}},
-		{Copy: flinklab.Copy{Topics: []string{"payments", "refunds"}}},
-		{Copy: flinklab.Copy{From: "clicks"}},
-		{Copy: flinklab.Copy{From: "ledger"}},
+		{From: "orders", To: "orders_dr"},
+		{Topics: []string{"payments", "refunds"}},
+		{From: "clicks"},
+		{From: "ledger"},
 	}
 	s.prepare(tick, jobs...)
 	s.routes = routesOf(jobs...)
@@ -420,7 +419,7 @@ func (o *operator) initCopy(name, start string, topics ...string) {
 
 // startAndEndCopy starts a copy without a job, removes one of its topics, stops it for a while, and ends it.
 func (o *operator) startAndEndCopy() {
-	j := &job{Copy: flinklab.Copy{Topics: []string{"audit", "grants"}}}
+	j := &job{Topics: []string{"audit", "grants"}}
 	o.prepare(tick, j)
 	o.site.routes = append(o.site.routes, routesOf(j)...)
 	o.initCopy("audit", "earliest", j.Topics...)
@@ -528,7 +527,7 @@ func (o *operator) changePassword() {
 }
 
 func (o *operator) restartOldJob() {
-	cluster := o.startJob(&job{Copy: flinklab.Copy{From: "orders", To: "orders_dr"}}, true)
+	cluster := o.startJob(&job{From: "orders", To: "orders_dr"}, true)
 	o.awaitAlert("orders", "MirrorOtherWriter")
 	if s := o.wantHint("orders", 4, "watch"); s.LastProof == "proven" {
 		o.T.Error("the status still calls the last proof proven")

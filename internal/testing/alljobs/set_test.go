@@ -219,7 +219,7 @@ func (s *stage) configure(name string, changed map[string]string) {
 
 // update changes the settings of two connectors, and adds a topic to a third. One of them is rolled back later.
 func (f *fleet) update() {
-	added := &job{Copy: flinklab.Copy{From: "clicks-asia"}}
+	added := &job{From: "clicks-asia"}
 	f.prepare(time.Second, added)
 	f.routes = append(f.routes, routesOf(added)...)
 	topics := decode[map[string]string](f.T, []byte(f.Read(filepath.Join(directory, "copy-clicks", "connector.json"))))["topics"]

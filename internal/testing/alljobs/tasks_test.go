@@ -15,7 +15,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
@@ -105,7 +104,7 @@ func (o *operator) rotateSecret() {
 	login := func(user string) string {
 		return fmt.Sprintf(`org.apache.kafka.common.security.plain.PlainLoginModule required username=%q password=%q;`, user, password)
 	}
-	o.prepare(tick, &job{Copy: flinklab.Copy{From: name}})
+	o.prepare(tick, &job{From: name})
 	o.Run(0, "-f", fileOf(name), "init", "--start", "earliest", "--name", name, "--topics", name,
 		"--source-bootstrap", o.Source.Bootstrap, "--target-bootstrap", o.Target.Bootstrap, "--connect", worker.RESTURL)
 	defer func() { must(o.T, os.RemoveAll(filepath.Join(o.Dir, pathOf(name)))) }() // its worker ends too
@@ -146,7 +145,7 @@ func (o *operator) moveConnector() {
 
 func (o *operator) cutOverAgain() {
 	const name = "ledger"
-	o.prepare(tick, &job{Copy: flinklab.Copy{From: "grants"}})
+	o.prepare(tick, &job{From: "grants"})
 	o.configure(name, map[string]string{"topics": "ledger,grants"})
 	o.approve(name, "update")
 	savepoint := filepath.Join(o.T.TempDir(), "rollback")

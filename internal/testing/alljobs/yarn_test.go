@@ -128,7 +128,7 @@ func (s *stage) killInTheStop(args []string, file, jobManager string) journal.En
 
 func TestAJobInItsOwnProcessPausesLikeOneOnASessionCluster(t *testing.T) {
 	s := newStage(t, lab.Options{})
-	jobs := []*job{{Copy: flinklab.Copy{From: "a-session", Kind: flinklab.ValueOnly}}, {Copy: flinklab.Copy{From: "b-process"}}}
+	jobs := []*job{{From: "a-session", Kind: flinklab.ValueOnly}, {From: "b-process"}}
 	s.prepare(tick, jobs...)
 	session := s.startFlink(flinklab.Flink1Tables, func(_ string, send func()) { send() })
 	s.submit(session, jobs[0])

@@ -47,7 +47,7 @@ func restoreState(t *testing.T, program string, records []*kgo.Record) *site {
 	defer client.Close()
 	s.check(client.ProduceSync(t.Context(), records...).FirstErr())
 	for _, name := range []string{"clicks", "payments"} {
-		defer s.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: name, Offset: lostOffset}}).Remove()
+		defer s.worker.Inject(connecttest.DropRecord{Topic: name, Offset: lostOffset}).Remove()
 	}
 	for _, name := range []string{"orders", "clicks", "payments"} {
 		var config connectrest.Config

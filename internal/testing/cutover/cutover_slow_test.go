@@ -39,13 +39,13 @@ func TestPlantedBugsAreNoticed(t *testing.T) {
 			return nil
 		},
 		"one record dropped": func(_ *testing.T, w *connecttest.Worker, s *testEnv) *connecttest.Injected {
-			return w.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: s.topic("orders"), Partition: 0, Offset: 707}})
+			return w.Inject(connecttest.DropRecord{Topic: s.topic("orders"), Partition: 0, Offset: 707})
 		},
 		"one record doubled": func(_ *testing.T, w *connecttest.Worker, s *testEnv) *connecttest.Injected {
-			return w.Inject(connecttest.RepeatRecord{Record: connecttest.Record{Topic: s.topic("orders"), Partition: 1, Offset: 17}})
+			return w.Inject(connecttest.RepeatRecord{Topic: s.topic("orders"), Partition: 1, Offset: 17})
 		},
 		"one record altered": func(_ *testing.T, w *connecttest.Worker, s *testEnv) *connecttest.Injected {
-			return w.Inject(connecttest.AlterRecord{Record: connecttest.Record{Topic: s.topic("payments"), Partition: 0, Offset: 199}})
+			return w.Inject(connecttest.AlterRecord{Topic: s.topic("payments"), Partition: 0, Offset: 199})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

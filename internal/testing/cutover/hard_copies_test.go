@@ -62,7 +62,7 @@ func TestHardCopies(t *testing.T) {
 
 func brokersOnly(t *testing.T, program, source, target string) *pair {
 	t.Helper()
-	env := &testEnv{Stage: Stage{Source: source, Target: target, Patience: time.Minute}, dir: t.TempDir(), prefix: notInNames.ReplaceAllString(strings.ToLower(t.Name()), "-")}
+	env := &testEnv{Source: source, Target: target, Patience: time.Minute, dir: t.TempDir(), prefix: notInNames.ReplaceAllString(strings.ToLower(t.Name()), "-")}
 	env.source, env.target = client(t, source), client(t, target)
 	env.admin.source, env.admin.target = kadm.NewClient(env.source), kadm.NewClient(env.target)
 	return &pair{env, t, program}

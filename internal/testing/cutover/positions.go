@@ -16,11 +16,11 @@ func positionAt(topic string, partition int32, c int64) offsetmap.Position {
 	if err != nil {
 		panic(fmt.Sprintf("a scenario with C = %d: %v", c, err))
 	}
-	return offsetmap.Position{TopicPartition: topicPartition{Topic: topic, Partition: partition}, Next: next}
+	return offsetmap.Position{Topic: topic, Partition: partition, Next: next}
 }
 
 func unread(topic string, partition int32, m offsetmap.Marker) offsetmap.Position {
-	return offsetmap.Position{TopicPartition: topicPartition{Topic: topic, Partition: partition}, Unread: m}
+	return offsetmap.Position{Topic: topic, Partition: partition, Unread: m}
 }
 
 // snapshot returns what flinkstate would read for a job at these positions. A stage has unique

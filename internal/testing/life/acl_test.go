@@ -144,7 +144,7 @@ func TestStatus_DoesNotProveAPatternWithoutConnectsOffsets(t *testing.T) {
 	happen := func(l *life) {
 		l.compareRecords()
 		l.wantProven("every record was compared")
-		l.worker.Inject(connecttest.UnreadableOffsets{Requests: connecttest.Requests{Path: "/connectors/*/offsets"}})
+		l.worker.Inject(connecttest.UnreadableOffsets{Path: "/connectors/*/offsets"})
 		l.wantProblem("only Connect's offsets could name a hidden topic")
 	}
 	synctest.Test(t, func(t *testing.T) { live(t, earliestSeed, happen, func(l *life) { l.usesPattern = true }) })

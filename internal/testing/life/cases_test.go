@@ -137,7 +137,7 @@ func TestStatus_OrdersTheStepsForATopicThatARollbackLeftBehind(t *testing.T) {
 
 func TestStatus_WaitsForARollbackToStopTheConnector(t *testing.T) {
 	afterCutover(t, func(l *life) {
-		rebalance := l.worker.Inject(connecttest.Rebalance{Requests: connecttest.Requests{Path: "/connectors/copy/stop"}})
+		rebalance := l.worker.Inject(connecttest.Rebalance{Path: "/connectors/copy/stop"})
 		time.AfterFunc(8*time.Second, rebalance.Remove)
 		w, err := workspace.Open(l.path(), programOptions())
 		l.must(err)
@@ -422,7 +422,7 @@ func TestRepair_NamesTheLostCopiesOfExpiredTransactions(t *testing.T) {
 
 // loseAnOrder writes records to orders, of which the connector skips one.
 func (l *life) loseAnOrder() {
-	drop := l.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: 20}})
+	drop := l.worker.Inject(connecttest.DropRecord{Topic: "orders", Offset: 20})
 	l.write("orders", 20)
 	time.Sleep(time.Second)
 	drop.Remove()

@@ -101,7 +101,7 @@ func TestWatcher_ReadsBackOnlyForARecordThatDoesNotMatch(t *testing.T) {
 		if later, from := w.after(1), fetched(); from != end || later.Proof.Copied != r.Proof.Copied+3*partitions {
 			t.Errorf("a round with new records from %d fetches from %d, and gives %+v", end, from, later.Proof)
 		}
-		l.worker.Inject(connecttest.RepeatRecord{Record: connecttest.Record{Topic: "orders", Offset: end + 4}})
+		l.worker.Inject(connecttest.RepeatRecord{Topic: "orders", Offset: end + 4})
 		l.write("orders", 3)
 		if later, from := w.after(2), fetched(); from >= end || later.Proof.Repeated != 1 || later.Status.Stage != migration.StageProven {
 			t.Errorf("a round with a duplicate fetches from %d, and gives %+v", from, later.Proof)
@@ -176,7 +176,7 @@ func readCompactedCopy(t *testing.T, timestamps string) {
 		}
 		write("first")
 		l.compareRecords()
-		l.worker.Inject(connecttest.RepeatRecord{Record: connecttest.Record{Topic: "orders", Offset: l.source.PartitionInfo("orders", 0).HighWatermark + 5}})
+		l.worker.Inject(connecttest.RepeatRecord{Topic: "orders", Offset: l.source.PartitionInfo("orders", 0).HighWatermark + 5})
 		write("a b a b a c d")
 		time.Sleep(2 * time.Minute) // the worker commits its offsets
 		for _, c := range []*kfake.Cluster{l.source, l.target} {
@@ -193,7 +193,7 @@ func readCompactedCopy(t *testing.T, timestamps string) {
 				t.Errorf("a round with new records from %d fetches from %d, and gives %+v", end, from, r.Proof)
 			}
 		}
-		l.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: l.source.PartitionInfo("orders", 0).HighWatermark}})
+		l.worker.Inject(connecttest.DropRecord{Topic: "orders", Offset: l.source.PartitionInfo("orders", 0).HighWatermark})
 		write("e f g h i j k l m n o p")
 		if r := w.after(2); r.Proof.Missing != 1 {
 			t.Errorf("got %+v, want the lost key", r.Proof)
@@ -243,12 +243,12 @@ func (l *life) readEqualRecords(key func(int) int, cleaned string) {
 	if r, from := w.after(1), fetched(); from != compared || r.Proof.Outcome != "proven" || r.Proof.Repeated != 0 {
 		l.t.Errorf("rounds with new records from %d fetch from %d, and give %+v", compared, from, r.Proof)
 	}
-	l.worker.Inject(connecttest.RepeatRecord{Record: connecttest.Record{Topic: "orders", Offset: end()}})
+	l.worker.Inject(connecttest.RepeatRecord{Topic: "orders", Offset: end()})
 	writeRounds(4)
 	if r := w.after(1); r.Proof.Repeated != 1 {
 		l.t.Errorf("got %+v, want one duplicate", r.Proof)
 	}
-	l.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: end()}})
+	l.worker.Inject(connecttest.DropRecord{Topic: "orders", Offset: end()})
 	for key := range 12 {
 		l.must(l.producer.ProduceSync(l.ctx, &kgo.Record{Topic: "orders", Key: fmt.Append(nil, key), Value: []byte("down")}).FirstErr())
 	}
@@ -273,7 +273,7 @@ func TestWatcher_ContinuesAfterRetentionHasOvertakenIt(t *testing.T) {
 			l.compareRecords()
 			verified := l.source.PartitionInfo("orders", 0).HighWatermark
 			if lost > 0 {
-				l.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: verified + 5}})
+				l.worker.Inject(connecttest.DropRecord{Topic: "orders", Offset: verified + 5})
 			}
 			l.writeBacklog()
 			l.must(l.source.DeleteRecords("orders", 0, verified+100))
@@ -347,7 +347,7 @@ func TestWatcher_KeepsTheOtherChecksWithoutAComparison(t *testing.T) {
 func TestACopyWithoutComparisonsIsNeverProven(t *testing.T) {
 	withoutOracle(t, func(l *life) {
 		l.edit(`  state: running\n`, "  state: running\n  verify: false\n")
-		drop := l.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: l.source.PartitionInfo("orders", 0).HighWatermark}})
+		drop := l.worker.Inject(connecttest.DropRecord{Topic: "orders", Offset: l.source.PartitionInfo("orders", 0).HighWatermark})
 		l.write("orders", 20)
 		time.Sleep(time.Second)
 		drop.Remove()
@@ -450,7 +450,7 @@ func TestWatcher_WaitsForARollbackToStopTheConnector(t *testing.T) {
 		var w *watcher
 		l.inClone(func() { w = l.startWatcher(migration.FollowOptions{Every: time.Second}) })
 		defer w.stop()
-		rebalance := l.worker.Inject(connecttest.Rebalance{Requests: connecttest.Requests{Path: "/connectors/copy/stop"}})
+		rebalance := l.worker.Inject(connecttest.Rebalance{Path: "/connectors/copy/stop"})
 		var beforeStop atomic.Pointer[migration.Round]
 		time.AfterFunc(8*time.Second, func() {
 			beforeStop.Store(w.last.Load())

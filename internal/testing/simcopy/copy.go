@@ -192,7 +192,7 @@ func (c *Copy) writeTarget(r *rand.Rand, copies []entry) {
 	}
 	if !c.SourceCompacted && oneIn(r, 4) {
 		for i := range 1 + r.IntN(5) {
-			write(entry{Record: Record{Key: "older", Value: strconv.Itoa(i), Time: -50_000}, origin: foreign})
+			write(entry{Key: "older", Value: strconv.Itoa(i), Time: -50_000, origin: foreign})
 		}
 	}
 	for i, e := range copies {

@@ -127,7 +127,7 @@ func (l *Life) write(r *rand.Rand, source *Log, now int64) {
 				at = oldTime
 			}
 			name := strconv.FormatInt(offset, 10)
-			batch[i] = entry{Record: Record{Key: "k" + name, Value: name, Time: at + offset}, origin: offset}
+			batch[i] = entry{Key: "k" + name, Value: name, Time: at + offset, origin: offset}
 		}
 		switch {
 		case !l.transactional:

@@ -152,7 +152,7 @@ func (s *Servers) Produce(c Cluster, records []kgo.Record, delay time.Duration) 
 // WriteWithGaps writes n records to partition 0 of the source, and makes the connector skip some offsets once.
 func (s *Servers) WriteWithGaps(n int, skipped ...int64) {
 	for _, offset := range skipped {
-		fault := s.Worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: Topic, Offset: offset}})
+		fault := s.Worker.Inject(connecttest.DropRecord{Topic: Topic, Offset: offset})
 		defer fault.Remove()
 	}
 	s.Write(s.Source, 0, n)

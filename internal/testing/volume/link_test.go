@@ -42,9 +42,9 @@ var requireOwnNetwork = sync.OnceValue(func() error {
 func newLink(t testing.TB, name string, subnet int) *link {
 	t.Helper()
 	must(t, requireOwnNetwork())
-	l := &link{Listener: lab.Listener{
+	l := &link{
 		Name: name, Protocol: "PLAINTEXT", Host: fmt.Sprintf("10.77.%d.1", subnet), Advertised: fmt.Sprintf("10.77.%d.2", subnet),
-	}}
+	}
 	device, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 	must(t, err)
 	request, err := unix.NewIfreq(name)

@@ -38,7 +38,7 @@ func (b *blockedScopes) Block(scope, _ string, _ ...any) { b.scopes = append(b.s
 func TestExactlyOnce_NeedsTheOffsetClientsOnTheProducersCluster(t *testing.T) {
 	blocked := func(config connectrest.Config) []string {
 		var r blockedScopes
-		exactlyOnce(&Connector{Settings: mm2config.Settings{Config: config}, Reporter: &r, ExactlyOnceWorkers: offsetmap.Known(true)})
+		exactlyOnce(&Connector{Config: config, Reporter: &r, ExactlyOnceWorkers: offsetmap.Known(true)})
 		return r.scopes
 	}
 	template := Template[string]{ProducerBootstrap: []string{"target:9092"}}

@@ -126,7 +126,7 @@ func (f *fleet) measureFaults(p program) {
 	f.await(url, func(metrics string) bool { return len(copying.FindAllString(metrics, -1)) == f.size })
 	fmt.Printf("\n| Fault | In the metrics after, with `--every %s` |\n|---|---|\n", every)
 
-	f.Worker.Inject(connecttest.FailTask{Record: connecttest.Record{Topic: last, Offset: f.SourceEnd(last)}})
+	f.Worker.Inject(connecttest.FailTask{Topic: last, Offset: f.SourceEnd(last)})
 	f.WriteCommitted(&kgo.Record{Topic: last, Value: []byte("fails")})
 	fmt.Printf("| A failed task | %s |\n", f.await(url, func(metrics string) bool {
 		return strings.Contains(metrics, `flinkmm2_tasks{migration="`+last+`",state="FAILED"} 1`)

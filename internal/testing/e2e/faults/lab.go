@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/testing/cutover"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
@@ -38,10 +37,8 @@ func OnLab(l *lab.Lab, network *Network) (*Setup, error) {
 		return nil, err
 	}
 	return &Setup{
-		Stage: cutover.Stage{
-			Version: version, Source: l.Source.Bootstrap, Target: l.Target.Bootstrap, Connect: l.Worker.RESTURL,
-			FlushTimeout: 4 * time.Second, Patience: time.Minute,
-		},
+		Version: version, Source: l.Source.Bootstrap, Target: l.Target.Bootstrap, Connect: l.Worker.RESTURL,
+		FlushTimeout: 4 * time.Second, Patience: time.Minute,
 		Lab: l, Network: network, Clusters: lab.SourceClusterID + " to " + lab.TargetClusterID,
 	}, nil
 }

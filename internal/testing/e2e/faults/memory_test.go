@@ -9,7 +9,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
-	"github.com/flinkmm2/flinkmm2/internal/testing/cutover"
 	"github.com/flinkmm2/flinkmm2/internal/testing/e2e/faults"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 )
@@ -32,10 +31,8 @@ func inMemory(t *testing.T) (*faults.Setup, *connecttest.Worker) {
 	}
 	t.Cleanup(w.Close)
 	return &faults.Setup{
-		Stage: cutover.Stage{
-			Version: connectrest.KafkaVersion(4, 3), Source: source, Target: target, Connect: w.URL,
-			FlushTimeout: 300 * time.Millisecond, Patience: 10 * time.Second,
-		},
+		Version: connectrest.KafkaVersion(4, 3), Source: source, Target: target, Connect: w.URL,
+		FlushTimeout: 300 * time.Millisecond, Patience: 10 * time.Second,
 		Clusters: "embedded-source to embedded-target",
 	}, w
 }

@@ -265,7 +265,7 @@ func TestApply_AJobFailsOnlyIfNothingCopies(t *testing.T) {
 	r.follow(r.status()["idle.draft"])
 	r.apply(map[string]int{"idle approve": 8, "orders draft": 0})
 
-	refusal := r.Worker.Inject(connecttest.Answer{Requests: connecttest.Requests{Method: http.MethodPatch}, Status: http.StatusForbidden})
+	refusal := r.Worker.Inject(connecttest.Answer{Method: http.MethodPatch, Status: http.StatusForbidden})
 	r.follow(r.status()["orders.draft"])
 	r.run("orders approve", fails+1)
 	result := r.awaitStatus("orders.approve", "needs a person now", "approveAttempt: 2")

@@ -14,6 +14,7 @@ import (
 	batch "k8s.io/api/batch/v1"
 	core "k8s.io/api/core/v1"
 	networking "k8s.io/api/networking/v1"
+	"k8s.io/apimachinery/pkg/api/validate/content"
 	"k8s.io/apimachinery/pkg/api/validation"
 	names "k8s.io/apimachinery/pkg/util/validation"
 )
@@ -186,7 +187,7 @@ func TestEntries_AHundredFitIntoARelease(t *testing.T) {
 	for name, p := range pods(all) {
 		problems := names.IsDNS1123Label(name + "-99") // the host name of a shard
 		for key, value := range p.Labels {
-			problems = slices.Concat(problems, names.IsQualifiedName(key), names.IsValidLabelValue(value))
+			problems = slices.Concat(problems, content.IsLabelKey(key), content.IsLabelValue(value))
 		}
 		if errs := validation.ValidateAnnotations(p.Annotations, nil); len(errs)+len(problems) > 0 {
 			t.Errorf("%s: %v %v", name, problems, errs)
@@ -264,7 +265,7 @@ func TestPods_TakeTheUsualSettings(t *testing.T) {
 		hasOwnAffinity := s.Affinity.PodAffinity != nil || s.Affinity.PodAntiAffinity != nil || name == "release-watch"
 		got := fmt.Sprintln(p.Labels["team"], p.Labels["cost"], p.Labels["app.kubernetes.io/instance"], p.Annotations["note"], s.PriorityClassName,
 			*s.SecurityContext.RunAsUser, *c.SecurityContext.RunAsGroup, s.Affinity.NodeAffinity != nil, hasOwnAffinity)
-		if want := "a d release b high 7 8 true true\n"; got != want {
+		if want := "a d release b high 7 8 true true\n"; got != want { //nolint:dupword // two values
 			t.Errorf("%s has %q, want %q", name, got, want)
 		}
 		hasTmp := slices.ContainsFunc(c.VolumeMounts, func(m core.VolumeMount) bool { return m.MountPath == "/tmp" && !m.ReadOnly })

@@ -51,7 +51,7 @@ func gcsStage(t testing.TB) *storetest.Stage {
 	return &storetest.Stage{
 		Name: "gcs", Root: "gs://" + storetest.Bucket, Wire: w, Versions: true,
 		Put: func(_ testing.TB, key string, content []byte) {
-			fake.CreateObject(fakestorage.Object{ObjectAttrs: fakestorage.ObjectAttrs{BucketName: storetest.Bucket, Name: key}, Content: content})
+			fake.CreateObject(fakestorage.Object{BucketName: storetest.Bucket, Name: key, Content: content})
 		},
 		Options: []stores.Option{stores.WithEnv(env), stores.WithTransport(w)},
 	}

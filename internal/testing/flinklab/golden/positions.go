@@ -27,7 +27,7 @@ func (f Fixture) Held(operator string) ([]offsetmap.Position, error) {
 		if x.OperatorID != operator {
 			continue
 		}
-		p := offsetmap.Position{TopicPartition: offsetmap.TopicPartition{Topic: x.Topic, Partition: x.Partition}, Cluster: x.Cluster}
+		p := offsetmap.Position{Topic: x.Topic, Partition: x.Partition, Cluster: x.Cluster}
 		var err error
 		if x.Next != nil {
 			p.Next, err = offsetmap.Next(*x.Next)
