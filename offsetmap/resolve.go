@@ -43,8 +43,11 @@ type Input struct {
 func Resolve(in Input) ([]Row, []Finding) {
 	r := resolver{in: in, positions: make(map[TopicPartition]Position, len(in.Positions))}
 	r.collect()
-	measured := slices.Clone(in.Measured)
-	slices.SortStableFunc(measured, func(a, b Measured) int { return a.Compare(b.TopicPartition) })
+	measured, order := in.Measured, func(a, b Measured) int { return a.Compare(b.TopicPartition) }
+	if !slices.IsSortedFunc(measured, order) {
+		measured = slices.Clone(measured)
+		slices.SortStableFunc(measured, order)
+	}
 	rows := make([]Row, 0, len(measured))
 	var topics topicChecker
 	for i, m := range measured {

@@ -178,7 +178,7 @@ func Judge(f Facts, q Question, own ...Check) Report {
 	var results []Result
 	if isKnown(f.Source) {
 		c.Rows, findings = offsetmap.Resolve(offsetmap.Input{
-			Origin: q.Origin, Positions: c.Question.Positions, Measured: slices.Collect(maps.Values(c.measured)), Isolation: q.isolation(),
+			Origin: q.Origin, Positions: c.Question.Positions, Measured: c.measuredInOrder(), Isolation: q.isolation(),
 			Acceptances: q.Acceptances, Tolerates: q.Tolerates,
 		})
 		f.Explain(findings, valueOf(c.policy).Target)
@@ -265,6 +265,13 @@ func (c *Case) measure() byPartition[offsetmap.Measured] {
 		}
 		all[tp] = m
 	}
+	return all
+}
+
+// measuredInOrder sorts the partitions, so that [offsetmap.Resolve] needs no copy of them.
+func (c *Case) measuredInOrder() []offsetmap.Measured {
+	all := slices.AppendSeq(make([]offsetmap.Measured, 0, len(c.measured)), maps.Values(c.measured))
+	slices.SortFunc(all, func(a, b offsetmap.Measured) int { return a.Compare(b.TopicPartition) })
 	return all
 }
 
