@@ -105,12 +105,18 @@ func (i *image) addJava(home string) {
 	i.addLibraries(home+"/bin/java", home+"/lib/server/libjvm.so")
 }
 
-var systemLibrary = regexp.MustCompile(`\s((?:/usr)?/lib(?:64|/[^/\s]+-gnu)?/[^/\s]+) \(`)
+var (
+	sharedLibrary = regexp.MustCompile(`(\S+) => (/\S+) \(`)
+	dynamicLoader = regexp.MustCompile(`(?m)^\s+(/\S+) \(`)
+)
 
-// addLibraries adds the shared libraries that the files need.
+// addLibraries adds the shared libraries that the files need. They go where the loader looks without any configuration.
 func (i *image) addLibraries(files ...string) {
 	needed, _ := try("ldd", files...) // It fails for a static program.
-	for _, match := range systemLibrary.FindAllStringSubmatch(needed, -1) {
+	for _, match := range sharedLibrary.FindAllStringSubmatch(needed, -1) {
+		i.add(match[2], "/usr/lib/"+match[1])
+	}
+	for _, match := range dynamicLoader.FindAllStringSubmatch(needed, -1) {
 		i.add(match[1], match[1])
 	}
 }
