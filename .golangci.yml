@@ -120,7 +120,7 @@ linters:
   exclusions:
     rules:
       - path: _test\.go
-        linters: [errcheck, errchkjson, gosec, forbidigo, noctx, unparam]
+        linters: [errcheck, gosec, forbidigo, noctx, unparam]
       - path: _test\.go
         linters: [revive]
         text: "^(exported|package-comments)"

@@ -223,7 +223,7 @@ func TestErrorsTruncateShortValuesOfAResponse(t *testing.T) {
 				w.WriteHeader(http.StatusTemporaryRedirect)
 				return
 			}
-			_ = json.NewEncoder(w).Encode(tt.reply(r, echo))
+			_ = json.NewEncoder(w).Encode(tt.reply(r, echo)) //nolint:errchkjson // the client may have gone
 		})
 		err := tt.call(t.Context(), dial(t, s.URL, newClock(), connectrest.WithHeader("X-Api-Key", "hunter2")))
 		if err == nil || len(err.Error()) > 4096 || strings.Contains(err.Error(), "hunter2") || strings.Contains(err.Error(), "\n") || !strings.Contains(err.Error(), "<secret>") {

@@ -453,7 +453,7 @@ func forgetfulGateway() *httptest.Server {
 		mu.Lock()
 		defer mu.Unlock()
 		if r.Method == http.MethodGet {
-			_ = json.NewEncoder(w).Encode(stored)
+			_ = json.NewEncoder(w).Encode(stored) //nolint:errchkjson // the client may have gone
 			return
 		}
 		if changes++; changes == 3 {

@@ -348,7 +348,7 @@ func failing(code int, isJSON bool) http.HandlerFunc {
 			_, _ = io.WriteString(w, "<html>"+echoed(r, body)+"</html>")
 			return
 		}
-		_ = json.NewEncoder(w).Encode(map[string]any{"error_code": code, "message": echoed(r, body)})
+		_ = json.NewEncoder(w).Encode(map[string]any{"error_code": code, "message": echoed(r, body)}) //nolint:errchkjson // the client may have gone
 	}
 }
 
@@ -364,7 +364,7 @@ func serving(version string) http.HandlerFunc {
 			w.Header().Set("Content-Type", "application/json")
 			w.WriteHeader(code)
 			if v != nil {
-				_ = json.NewEncoder(w).Encode(v)
+				_ = json.NewEncoder(w).Encode(v) //nolint:errchkjson // the client may have gone
 			}
 		}
 		parts := strings.Split(strings.Trim(r.URL.Path, "/"), "/")

@@ -147,13 +147,6 @@ func (m *Migration) failure(ctx context.Context, s connectrest.Status) string {
 	return service.FailureOf(s, info.Config)
 }
 
-func cutLast(s, sep string) (before, after string, found bool) {
-	if i := strings.LastIndex(s, sep); i >= 0 {
-		return s[:i], s[i+len(sep):], true
-	}
-	return s, "", false
-}
-
 const (
 	// staleFor limits how long a worker may still return an offset from before the write
 	// (see connectrest.Client.AwaitOffsets).
@@ -215,7 +208,7 @@ func (r resumeCheck) earlierTopicOffsets(found []offsetmap.Finding) map[string]s
 	topics := map[string]bool{}
 	for earlier := range engine.EarlierResumePoints(r.plan).Topics {
 		for _, f := range found {
-			if topic, _, partition := cutLast(f.Scope, "-"); !partition || topic == earlier {
+			if topic, _, partition := strings.CutLast(f.Scope, "-"); !partition || topic == earlier {
 				topics[earlier] = true
 			}
 		}

@@ -90,7 +90,7 @@ func storySource(s string) offsetmap.SourceOffset {
 }
 
 func storyTP(s string) offsetmap.TopicPartition {
-	topic, p, ok := cutLast(s, "-")
+	topic, p, ok := strings.CutLast(s, "-")
 	if !ok {
 		panic(fmt.Sprintf("%q is no partition", s))
 	}

@@ -193,9 +193,9 @@ func (p *Plan) Encode() ([]byte, error) {
 		return nil, err
 	}
 	const empty = `"rows": []`
-	i := bytes.LastIndex(out, []byte(empty)) // cannot match inside a string, where the quotes would be escaped
+	before, after, _ := bytes.CutLast(out, []byte(empty)) // cannot match inside a string, where the quotes would be escaped
 	file := bytes.NewBuffer(nil)
-	file.Write(out[:i])
+	file.Write(before)
 	file.WriteString(`"rows": [`)
 	rows := json.NewEncoder(file)
 	for j := range p.Body.Rows {
@@ -213,7 +213,7 @@ func (p *Plan) Encode() ([]byte, error) {
 		}
 	}
 	file.WriteString("\n    ]")
-	file.Write(out[i+len(empty):])
+	file.Write(after)
 	file.WriteByte('\n')
 	return file.Bytes(), nil
 }

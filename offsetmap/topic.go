@@ -25,16 +25,15 @@ var ErrTopicName = errors.New("not a legal topic name")
 // "orders-2024-01-0". The last dash separates the topic from the partition, because topic
 // names may contain dashes. The error wraps [ErrTopicName] if the topic name is not legal.
 func ParseTopicPartition(s string) (TopicPartition, error) {
-	i := strings.LastIndexByte(s, '-')
-	if i < 0 {
+	topic, number, found := strings.CutLast(s, "-")
+	if !found {
 		return TopicPartition{}, fmt.Errorf("topic partition %q: want TOPIC-PARTITION", s)
 	}
-	number := s[i+1:]
 	p, err := strconv.ParseInt(number, 10, 32)
 	if err != nil || number != strconv.FormatInt(p, 10) {
 		return TopicPartition{}, fmt.Errorf("topic partition %q: %q is not a partition number", s, number)
 	}
-	tp := TopicPartition{Topic: s[:i], Partition: int32(p)}
+	tp := TopicPartition{Topic: topic, Partition: int32(p)}
 	if err := tp.Validate(); err != nil {
 		return TopicPartition{}, fmt.Errorf("topic partition %q: %w", s, err)
 	}

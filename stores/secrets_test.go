@@ -51,9 +51,9 @@ func echo(t *testing.T, beginning string) *httptest.Server {
 		w.WriteHeader(http.StatusForbidden)
 		switch {
 		case strings.HasPrefix(r.URL.Path, "/webhdfs"):
-			_ = json.NewEncoder(w).Encode(map[string]any{"RemoteException": map[string]string{"exception": "SecurityException", "message": message}})
+			_ = json.NewEncoder(w).Encode(map[string]any{"RemoteException": map[string]string{"exception": "SecurityException", "message": message}}) //nolint:errchkjson // the client may have gone
 		case strings.HasPrefix(r.URL.Path, "/storage"):
-			_ = json.NewEncoder(w).Encode(map[string]any{"error": map[string]string{"message": message}})
+			_ = json.NewEncoder(w).Encode(map[string]any{"error": map[string]string{"message": message}}) //nolint:errchkjson // the client may have gone
 		default:
 			_ = xml.NewEncoder(w).Encode(struct {
 				XMLName       xml.Name `xml:"Error"`

@@ -123,8 +123,8 @@ func (c *Client) awaitSavepoint(ctx context.Context, id JobID, trigger string) (
 func causes(trace string) string {
 	const cause = "\nCaused by: "
 	text := firstLine(trace)
-	if i := strings.LastIndex(trace, cause); i >= 0 {
-		text = strings.TrimSuffix(text, ".") + ": " + firstLine(trace[i+len(cause):])
+	if _, last, found := strings.CutLast(trace, cause); found {
+		text = strings.TrimSuffix(text, ".") + ": " + firstLine(last)
 	}
 	return text
 }

@@ -33,8 +33,8 @@ func FailureOf(status connectrest.Status, config connectrest.Config) string {
 	}
 	line, rest, _ := strings.Cut(trace, "\n")
 	const causedBy = "Caused by: "
-	if i := strings.LastIndex(rest, causedBy); i >= 0 {
-		cause, _, _ := strings.Cut(rest[i+len(causedBy):], "\n")
+	if _, last, found := strings.CutLast(rest, causedBy); found {
+		cause, _, _ := strings.Cut(last, "\n")
 		line += ": " + cause
 	}
 	failure := what + " FAILED: " + config.Scrub(line) + producerFix(line, config)
