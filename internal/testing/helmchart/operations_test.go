@@ -123,7 +123,10 @@ func (o *operations) loseStateTopic() {
 	must(o.t, err)
 	o.commit("connector: null").want()
 	await(o.t, "the setting to be reverted", func() bool { return o.connectors()["orders"].Info.Config["tasks.max"] == before["tasks.max"] })
-	await(o.t, "a status from after that update", func() bool { return !strings.Contains(o.status("orders"), "tasks.max") })
+	await(o.t, "a status from after that update", func() bool {
+		status := o.status("orders") // the one from before the loss does not name the setting either
+		return strings.Contains(status, "1 missing") && !strings.Contains(status, "tasks.max")
+	})
 	// The records are verified again, and the approval of the skipped record was lost with the state topic.
 	o.follow(o.awaitStatus("orders", "1 missing", "is skipped", "--repair"), "update --approve").want("orders/update")
 	o.awaitSettled("orders")
