@@ -67,9 +67,12 @@ func FindJava17() (string, error) {
 func majorOfJava(java string) (int, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	out, err := exec.CommandContext(ctx, java, "-version").CombinedOutput()
+	cmd := exec.CommandContext(ctx, java, "-version")
+	// A test may have set options for its servers, which another release of Java refuses.
+	cmd.Env = append(os.Environ(), "_JAVA_OPTIONS=")
+	out, err := cmd.CombinedOutput()
 	if err != nil {
-		return 0, fmt.Errorf("java: %s -version: %w", java, err)
+		return 0, fmt.Errorf("java: %s -version: %w: %s", java, err, bytes.TrimSpace(out))
 	}
 	m := javaVersion.FindSubmatch(out)
 	if m == nil {

@@ -171,6 +171,16 @@ func TestFindJava17RefusesAnotherRelease(t *testing.T) {
 	}
 }
 
+func TestFindJavaIgnoresTheOptionsOfServers(t *testing.T) {
+	home := t.TempDir()
+	program(t, filepath.Join(home, "bin"), "java", `[ -z "$_JAVA_OPTIONS" ] && echo 'openjdk version "25"' >&2`)
+	t.Setenv("JAVA_HOME", home)
+	t.Setenv("_JAVA_OPTIONS", "-XX:GCLockerRetryAllocationCount=100")
+	if _, err := FindJava(); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestRequireRefusesAnUnknownStage(t *testing.T) {
 	got := judge(t, func(t testing.TB) { Require(t, "jmv") })
 	if want := `unknown stage "jmv": want one of jvm, browser, promtool`; got.outcome != "failed" || got.message != want {
