@@ -164,6 +164,16 @@ func TestALateStartNamesThePartitionThatSetsTheTime(t *testing.T) {
 	})
 }
 
+func TestALateStartGetsNoTimeAfterTheYear9999(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		log := changed(orders(0, 200), func(_ int, r *kgo.Record) { r.Timestamp = time.UnixMilli(r.Timestamp.UnixMicro()) })
+		r, next, _ := expectCauses(t, options(start(t, 1).write(log), start(t, 1).write(log[80:])), "late-start")
+		if !next.Since.IsZero() || r.Causes[0].NoSince == "" {
+			t.Errorf("Since is %s, want a reason instead: %+v", next.Since, r.Causes)
+		}
+	})
+}
+
 func TestARewoundCopierIsNoLateStart(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		source := start(t, 1).write(orders(0, 300))
