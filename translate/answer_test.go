@@ -78,6 +78,26 @@ func TestEachCaseHasItsAnswer(t *testing.T) {
 	}
 }
 
+func TestAnOldRecordingWithOverflowedTimestampsIsTranslated(t *testing.T) {
+	const microseconds, asSaved = 1_790_000_000_000_000, 665_824_850_173
+	m := &model{}
+	m.foreign(100)
+	for i := range int64(30) {
+		m.write(i, asSaved+i)
+	}
+	m.mirror(0, 30, 0, 20)
+	part := m.record(25)
+	for i := range int64(30) {
+		m.target.entries[100+i].Timestamp = microseconds + i
+	}
+	if a, _ := m.answer(part); a.method != ByContent || a.offset != 125 {
+		t.Errorf("the answer is %+v, want offset 125 by content", a)
+	}
+	if all, _ := m.target.log().firsts(0, 130); all.of(part.Positions[0].Next.fingerprint) != 125 {
+		t.Error("the copy of the next record is not found at offset 125")
+	}
+}
+
 func TestTimestampsThatWouldSkipAreRefused(t *testing.T) {
 	m := &model{target: memory{stamped: true}}
 	for i := range int64(30) {

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/proof"
 )
 
 // noCopy is the offset of a copy that does not exist. It is greater than every real offset.
@@ -82,10 +84,12 @@ func (l log) firsts(from, to int64) (firsts, error) {
 
 func (all firsts) add(f fingerprint) {
 	own := lookupKey{content: f.Content, timestamp: f.Timestamp}
+	old := lookupKey{content: f.Content, timestamp: proof.OldTimestamp(f.Timestamp)}
 	if f.stamped {
 		own = lookupKey{content: f.Content, stamped: true}
+		old = own
 	}
-	for _, k := range []lookupKey{own, {content: f.Content, timestamp: -1}} {
+	for _, k := range []lookupKey{own, old, {content: f.Content, timestamp: -1}} {
 		if _, seen := all[k]; !seen {
 			all[k] = f.Offset
 		}

@@ -37,7 +37,7 @@ func fingerprintOf(r *kgo.Record) fingerprint {
 
 // copies reports whether a record of the target can be the copy of one of the source.
 func (f fingerprint) copies(original fingerprint) bool {
-	timeFits := f.stamped || original.Timestamp < 0 || f.Timestamp == original.Timestamp
+	timeFits := f.stamped || original.Timestamp < 0 || f.Timestamp == original.Timestamp || proof.OldTimestamp(f.Timestamp) == original.Timestamp
 	return f.Content == original.Content && timeFits
 }
 

@@ -263,11 +263,15 @@ func (l *brokerLogs) disproves(ctx context.Context, m *Mark, d Divergence) bool 
 	return l.hasCopies(originals, l.lastRecords(ctx, targetSide, targetLow, m.Target, disputed+additional))
 }
 
-// isTimestampOf reports whether a Mark's timestamp is that of a record. Releases up to 6185811e
-// saved it after a conversion to nanoseconds, which overflows after the year 2262.
+// isTimestampOf reports whether a Mark's timestamp is that of a record.
 func isTimestampOf(saved int64, record Print) bool {
-	millis := record.parts.time
-	return saved == millis || saved == time.Unix(0, millis*int64(time.Millisecond)).UnixMilli()
+	return saved == record.parts.time || saved == OldTimestamp(record.parts.time)
+}
+
+// OldTimestamp returns a record's timestamp as releases up to 6185811e saved it. They converted it
+// to nanoseconds, which overflows after the year 2262.
+func OldTimestamp(millis int64) int64 {
+	return time.Unix(0, millis*int64(time.Millisecond)).UnixMilli()
 }
 
 // lastRecords returns the last n readable records from an offset up to another, or all of them if there are fewer.
