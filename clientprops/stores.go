@@ -59,7 +59,7 @@ func (r *reader) trusted() *x509.CertPool {
 		}
 	}
 	if err != nil {
-		r.fail(key, "%w", withPasswordHint(err, secret))
+		r.failStore(key, password, err)
 		return nil
 	}
 	return credfile.Pool(all)
@@ -80,7 +80,7 @@ func readStore(path string) ([]byte, error) {
 }
 
 var (
-	errNoPassword       = errors.New("the store needs a password, but none is set (ssl.truststore.password, ssl.keystore.password)")
+	errNoPassword       = errors.New("the store needs a password, but none is set")
 	errWrongPassword    = errors.New("the password is wrong, or the store is damaged")
 	errWrongKeyPassword = errors.New("the key's password is wrong (ssl.key.password)")
 	errNoKey            = errors.New("the store contains no key: is it the trust store?")
@@ -88,12 +88,18 @@ var (
 
 var passwordMistake = regexp.MustCompile(`^["'].*["']$|\s#|^[\pZ\p{Cf}]|[\pZ\p{Cf}]$`)
 
-// withPasswordHint adds a likely cause to the error for a wrong password.
-func withPasswordHint(err error, password string) error {
-	if errors.Is(err, errWrongPassword) && passwordMistake.MatchString(password) {
-		return fmt.Errorf("%w: quotes, a # comment and invisible characters on the line are part of the password", err)
+// failStore reports a store that does not open. It names the setting of the password if that is the likely cause.
+func (r *reader) failStore(key, passwordKey string, err error) {
+	password, _ := r.get(passwordKey)
+	switch {
+	case !errors.Is(err, errWrongPassword) && !errors.Is(err, errNoPassword):
+		r.fail(key, "%w", err)
+	case slices.ContainsFunc(r.problems, func(p *KeyError) bool { return p.Key == passwordKey }): // the cause is reported
+	case passwordMistake.MatchString(password):
+		r.fail(key, "%w (%s): quotes, a # comment and invisible characters on the line are part of the password", err, passwordKey)
+	default:
+		r.fail(key, "%w (%s)", err, passwordKey)
 	}
-	return err
 }
 
 // binaryType detects whether a binary store is PKCS12 or JKS.
@@ -199,7 +205,7 @@ func (r *reader) clientCertificates() []tls.Certificate {
 		}
 	}
 	if err != nil {
-		r.fail(at, "%w", withPasswordHint(err, storeSecret))
+		r.failStore(at, password, err)
 	}
 	return own
 }

@@ -177,7 +177,7 @@ func TestStoresThatAreRefused(t *testing.T) {
 		trust + "README.md":        "the file is neither a JKS nor a PKCS12 store",
 		trust + "trust.jceks\nssl.truststore.password=changeit":       "JCEKS stores are not supported",
 		trust + "java/unmarked.p12\nssl.truststore.password=changeit": "a certificate is not marked as trusted",
-		trust + "trust.pkcs12":                                                     "the store needs a password, but none is set",
+		trust + "trust.pkcs12":                                                     "the store needs a password, but none is set (ssl.truststore.password)",
 		trust + "trust.jks\nssl.truststore.password=hunter2":                       "the password is wrong",
 		trust + "trust.pkcs12\nssl.truststore.password=hunter2":                    "the password is wrong",
 		trust + "ca.pem\nssl.truststore.type=PEM\nssl.truststore.password=hunter2": "ssl.truststore.password: a PEM store has no password",
@@ -188,7 +188,7 @@ func TestStoresThatAreRefused(t *testing.T) {
 		"ssl.truststore.type=PEM\nssl.truststore.certificates=-----BEGIN CERTIFICATE-----\\nAAAA\\n-----END CERTIFICATE-----": "certificate 1 cannot be read",
 		own + "own.jks\nssl.keystore.password=changeit\nssl.key.password=hunter2":                                             "the key's password is wrong",
 		own + "own.jks\nssl.keystore.password=hunter2":                                                                        "the password is wrong",
-		own + "own.jks": "none is set",
+		own + "own.jks": "none is set (ssl.keystore.password)",
 		own + "own.pkcs12\nssl.keystore.password=hunter2":                                                                             "the password is wrong",
 		own + "trust.jks\nssl.keystore.password=changeit":                                                                             "the store contains no key: is it the trust store?",
 		own + "own.pem\nssl.keystore.type=PEM\nssl.keystore.password=hunter2":                                                         "ssl.keystore.password: a PEM store has no password",
@@ -209,6 +209,14 @@ func TestStoresThatAreRefused(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(fmt.Sprint(err), "hunter2") {
 			t.Errorf("%q: %v; want %s", text, err, want)
 		}
+	}
+}
+
+func TestAnUnsetVariableIsNoWrongPassword(t *testing.T) {
+	t.Parallel()
+	_, err := Parse([]byte("security.protocol=SSL\nssl.truststore.location=testdata/stores/trust.jks\nssl.truststore.password=${env:FLINKMM2_UNSET}"))
+	if text := fmt.Sprint(err); !strings.Contains(text, "FLINKMM2_UNSET is not set") || strings.Contains(text, "wrong") {
+		t.Errorf("the error is %v, want only the unset variable", err)
 	}
 }
 
