@@ -168,7 +168,7 @@ func TestALateStartGetsNoTimeAfterTheYear9999(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		log := changed(orders(0, 200), func(_ int, r *kgo.Record) { r.Timestamp = time.UnixMilli(r.Timestamp.UnixMicro()) })
 		r, next, _ := expectCauses(t, options(start(t, 1).write(log), start(t, 1).write(log[80:])), "late-start")
-		if !next.Since.IsZero() || r.Causes[0].NoSince == "" {
+		if !next.Since.IsZero() || r.Causes[0].NoSince != "orders-0 has a timestamp far in the future" {
 			t.Errorf("Since is %s, want a reason instead: %+v", next.Since, r.Causes)
 		}
 	})

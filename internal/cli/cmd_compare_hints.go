@@ -54,8 +54,11 @@ func (f *compareFlags) withHint(verdict error, r *compare.Report, o compare.Opti
 	case r.Lags():
 		return hint.Next(verdict, "if the copy lags, run the same command with a longer --wait")
 	case r.Unprovable > 0 && hint.Of(verdict).Next.IsZero():
-		return hint.Next(verdict, "find out whether somebody has deleted records on the target. If so, rewind the copier to copy them again, "+
-			"or give --since a later time if they need no copy")
+		const rewind = "find out whether somebody has deleted records on the target. If so, rewind the copier to copy them again"
+		if slices.ContainsFunc(r.Causes, func(c compare.Cause) bool { return c.NoSince != "" }) {
+			return hint.Next(verdict, rewind)
+		}
+		return hint.Next(verdict, rewind+", or give --since a later time if they need no copy")
 	}
 	return verdict
 }

@@ -115,6 +115,10 @@ func (s *search) suggestSince(ctx context.Context, causes []Cause, studies map[s
 		c.Partition = setBy.Partition
 		c.Offset = first
 	}
+	if isTooLate(since) {
+		c.NoSince = fmt.Sprintf("%s-%d has a timestamp far in the future", setBy.Topic, setBy.Partition)
+		return
+	}
 	if starts == nil {
 		c.NoSince = "no time was found from which the copy is complete"
 		return
@@ -137,6 +141,9 @@ func (s *search) suggestSince(ctx context.Context, causes []Cause, studies map[s
 	c.LeftOut = leftOut
 }
 
+// isTooLate reports whether RFC 3339 cannot express a timestamp.
+func isTooLate(millis int64) bool { return time.UnixMilli(millis).UTC().Year() > 9999 }
+
 // commonStart returns a time that is after every record before a late start, the partition that
 // needs this time, and the offsets at which a comparison would then start. They are nil if the
 // search fails.
@@ -157,7 +164,7 @@ func (s *search) commonStart(ctx context.Context, late []*study, all []proof.Par
 		if since == 0 { // the sampled records have been deleted meanwhile
 			break
 		}
-		if time.UnixMilli(since).UTC().Year() > 9999 { // RFC 3339 cannot express it
+		if isTooLate(since) {
 			break
 		}
 		listed, err := kafkaread.Since(ctx, s.clusters.Source.Client, since, partitions...)
