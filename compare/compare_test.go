@@ -476,7 +476,7 @@ func TestARecordAfterTheYear9999IsExported(t *testing.T) {
 		o := options(start(t, 1).write(orders(0, 1), late, orders(2, 3)), start(t, 1).write(orders(0, 1), orders(2, 3)))
 		var file bytes.Buffer
 		n, err := run(t, o, compare.Failed).WriteMissing(t.Context(), &file, o.Source)
-		if err != nil || n != 1 || !bytes.Contains(file.Bytes(), []byte(`"timestamp":"59009-`)) {
+		if err != nil || n != 1 || !bytes.Contains(file.Bytes(), []byte(`"timestamp":"+59009-`)) {
 			t.Errorf("%d records were exported, with the error %v:\n%s", n, err, &file)
 		}
 	})

@@ -93,7 +93,7 @@ func (e *exporter) write(ctx context.Context, tp offsetmap.TopicPartition, runs 
 			if r.Offset < near[0].From {
 				return true
 			}
-			line := exported{r.Topic, r.Partition, r.Offset, r.Timestamp.UTC().Format(time.RFC3339Nano), r.Key, r.Value, make([]header, len(r.Headers))}
+			line := exported{r.Topic, r.Partition, r.Offset, isoTime(r.Timestamp.UTC()), r.Key, r.Value, make([]header, len(r.Headers))}
 			for i, h := range r.Headers {
 				line.Headers[i] = header(h)
 			}
@@ -108,4 +108,12 @@ func (e *exporter) write(ctx context.Context, tp offsetmap.TopicPartition, runs 
 		runs = runs[n:]
 	}
 	return nil
+}
+
+// isoTime formats a time as RFC 3339 does. A year of more than four digits gets the sign that ISO 8601 requires.
+func isoTime(t time.Time) string {
+	if t.Year() > 9999 {
+		return "+" + t.Format(time.RFC3339Nano)
+	}
+	return t.Format(time.RFC3339Nano)
 }
