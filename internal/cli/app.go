@@ -164,6 +164,7 @@ func (a *app) root() *cobra.Command {
 	group("other", "Other:", a.jobCommand(), a.versionCommand(), a.manualCommand())
 	root.SetHelpCommandGroupID("other")
 	root.SetCompletionCommandGroupID("other")
+	plainSwitches(root)
 	shortenHelp(root)
 	acceptDays(root)
 	return a.withManners(root)

@@ -236,6 +236,13 @@ func TestHelpLeadsWithAFirstMigrationAndListsTheStepsInOrder(t *testing.T) {
 	}
 }
 
+func TestHelpShowsASwitchWithoutAValue(t *testing.T) {
+	t.Parallel()
+	if out, _, _ := typeIn(t, "cutover --help"); !regexp.MustCompile(`--dry-run +only run`).MatchString(out) {
+		t.Error(out)
+	}
+}
+
 func TestHelpFitsOnAScreenAndHelpAllHasEveryCommand(t *testing.T) {
 	t.Parallel()
 	listed := func(help string) (names []string) {

@@ -69,6 +69,21 @@ func shortenHelp(root *cobra.Command) {
 	}
 }
 
+// plainSwitches removes the "[=true|false]" that pflag prints after each switch, which suggests that it needs a value.
+func plainSwitches(root *cobra.Command) {
+	const values = "[=true|false]"
+	usage := root.UsageFunc()
+	root.SetUsageFunc(func(cmd *cobra.Command) error {
+		var text strings.Builder
+		out := cmd.OutOrStderr()
+		cmd.SetOut(&text)
+		err := usage(cmd)
+		cmd.SetOut(out)
+		cmd.Print(strings.ReplaceAll(text.String(), values, strings.Repeat(" ", len(values))))
+		return err
+	})
+}
+
 func (a *app) manualCommand() *cobra.Command {
 	var dir string
 	cmd := a.step("manual", "Print the reference of all commands, or write man pages",
