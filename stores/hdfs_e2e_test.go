@@ -63,6 +63,7 @@ func TestSavepointsInARealHDFS(t *testing.T) {
 		owner := withEnv(map[string]string{"HADOOP_CONF_DIR": conf(ports)})
 		wantError(t, stores.WriteSavepoint(t.Context(), "hdfs:/encrypted/new/rollback", "plan", nil, owner), "encryption zone", "webhdfs://")
 		wantError(t, stores.WriteSavepoint(t.Context(), "hdfs:/striped/new/rollback", "plan", nil, owner), "erasure-coded", "webhdfs://")
+		storetest.WritesAs(t, local, "hdfs://prod/striped/replicated/rollback", owner)
 		storetest.WritesAs(t, local, "hdfs://prod"+name+"-rollback", owner)
 		storetest.ReadsAs(t, want, "hdfs://prod"+name+"-rollback", env) // as Flink's user
 

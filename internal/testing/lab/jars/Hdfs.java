@@ -79,6 +79,8 @@ public class Hdfs {
       for (String name : new String[] {"/encrypted", "/striped", "/private"}) fs.mkdirs(new Path(name));
       fs.createEncryptionZone(new Path("/encrypted"), "key");
       fs.setErasureCodingPolicy(new Path("/striped"), "XOR-2-1-1024k");
+      fs.mkdirs(new Path("/striped/replicated"));
+      fs.setErasureCodingPolicy(new Path("/striped/replicated"), "replication");
       for (String name : new String[] {"/encrypted", "/striped", "/private"}) {
         try (var out = fs.create(new Path(name, "_metadata"), true, 4096, (short) 1, 1 << 20)) {
           out.write(new byte[100]);
