@@ -11,7 +11,5 @@ flink=${1:?see the head of bench.sh} connector=${2:?see the head of bench.sh}
 shift 2
 dir=$(./fetch.sh "$flink" "$connector")
 cd "$OLDPWD" # relative folders are the caller's
-java=java
-[ -z "${JAVA_HOME:-}" ] || java=$JAVA_HOME/bin/java
-exec "$java" -Xmx"${HEAP:-1g}" --add-opens java.base/java.lang=ALL-UNNAMED -Dorg.slf4j.simpleLogger.defaultLogLevel=error \
+exec "${JAVA17_HOME:?set it to the directory of Java 17}/bin/java" -Xmx"${HEAP:-1g}" --add-opens java.base/java.lang=ALL-UNNAMED -Dorg.slf4j.simpleLogger.defaultLogLevel=error \
   -cp "$dir/classes:$dir/jars/*" generator.Bench "$@"
