@@ -287,6 +287,49 @@ func TestShardsCoverEachPartitionOnce(t *testing.T) {
 	})
 }
 
+func TestShardsAllPassOnlyIfOneIsProven(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		since      time.Duration // from now
+		otherCopy  bool          // partition 1 has copied records
+		wantPassed int
+		wantError  string
+	}{
+		"the target has deleted every copy":      {wantPassed: 2, wantError: "the target is empty"},
+		"every record is older than Since":       {since: time.Hour, otherCopy: true, wantError: "no record to compare"},
+		"the target has the copies of one shard": {otherCopy: true, wantPassed: 3},
+	} {
+		inBubble(t, name, func(t *testing.T) {
+			log := aged()[:50]
+			if tt.otherCopy {
+				log = append(log, changed(orders(0, 10), func(_ int, r *kgo.Record) { r.Partition = 1 })...)
+			}
+			target := start(t, 3, oneDay).write(log)
+			target.expire(50)
+			o := options(start(t, 3, oneWeek).write(log), target)
+			if tt.since > 0 {
+				o.Since = time.Now().Add(tt.since)
+			}
+			_, whole := compare.Run(t.Context(), o)
+			if (whole == nil) != (tt.wantError == "") {
+				t.Fatalf("without shards, the error is %v, want %q", whole, tt.wantError)
+			}
+			passed := 0
+			for o.Shards = 3; o.Shard < o.Shards; o.Shard++ {
+				_, err := compare.Run(t.Context(), o)
+				if err == nil {
+					passed++
+				} else if !errors.Is(err, compare.ErrNotProven) || !strings.Contains(err.Error(), tt.wantError) {
+					t.Errorf("shard %d has the error %v, want %q", o.Shard, err, tt.wantError)
+				}
+			}
+			if passed != tt.wantPassed {
+				t.Errorf("%d of 3 shards have passed, want %d", passed, tt.wantPassed)
+			}
+		})
+	}
+}
+
 func TestALaggingCopyIsAwaited(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		target := start(t, 1).write(orders(0, 40))

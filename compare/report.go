@@ -79,6 +79,9 @@ type Report struct {
 	Findings []Finding `json:"findings,omitempty"`
 	// Groups has the consumer groups of [Options.Groups] that have an offset for the topics, sorted.
 	Groups []Group `json:"groups,omitempty"`
+
+	// noOtherShardCompares says that no other shard has anything to prove either.
+	noOtherShardCompares bool
 }
 
 // Counts classifies records. Records = Copied + Missing + Altered + Pending + Unprovable.
@@ -256,11 +259,12 @@ func (r *Report) interrupted(err error) *Report {
 	return &out
 }
 
-// Err returns nil if the report is proven, or if it is one of several shards and is empty.
+// Err returns nil if the report is proven, or if it is an empty shard and another shard has records to compare.
 // Otherwise it returns an error that wraps [ErrFailed] or [ErrNotProven]. It says that nothing is being copied, or
 // names the first partition with that outcome, or else the first such group, or the first finding that blocks.
 func (r *Report) Err() error {
-	if isEmptyShard := r.Outcome == Empty && r.Shards > 1; isEmptyShard || r.Outcome == Proven {
+	otherShardsDecide := r.Outcome == Empty && r.Shards > 1 && !r.noOtherShardCompares
+	if otherShardsDecide || r.Outcome == Proven {
 		return nil
 	}
 	for _, f := range r.Findings {

@@ -78,11 +78,27 @@ func (c *comparison) round(ctx context.Context) (*Report, error) {
 		err = groupsErr
 	}
 	r.report.conclude()
+	r.report.noOtherShardCompares = !r.anotherShardCompares()
 	if err == nil {
 		r.findCauses(ctx)
 		r.findStall(ctx)
 	}
 	return r.report, err
+}
+
+// anotherShardCompares reports whether a partition of another shard has source records. If this shard's copies were not
+// found, that partition's target must have records too, because otherwise every shard could pass without a single copy.
+func (r *round) anotherShardCompares() bool {
+	for tp, source := range r.source.logs {
+		if r.selects(tp) || source.from >= source.end {
+			continue
+		}
+		other := Partition{Topic: tp.Topic, Partition: tp.Partition, TargetTopic: r.Topics[tp.Topic]}
+		if r.report.NotFound == 0 || r.targetHasRecords(&other) {
+			return true
+		}
+	}
+	return false
 }
 
 // survey describes and measures both clusters, and lists the source partitions. It also begins to
@@ -265,6 +281,11 @@ func (r *round) targetsOf(p *Partition) (targets []offsetmap.TopicPartition) {
 		targets = append(targets, offsetmap.TopicPartition{Topic: p.TargetTopic, Partition: number})
 	}
 	return targets
+}
+
+// targetHasRecords reports whether any target partition that may have the copies of a source partition is not empty.
+func (r *round) targetHasRecords(p *Partition) bool {
+	return slices.ContainsFunc(r.targetsOf(p), func(tp offsetmap.TopicPartition) bool { return r.target.logs[tp].start < r.target.logs[tp].end })
 }
 
 // unit is equal for the partitions that can only be compared together.

@@ -8,7 +8,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/base/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/base/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // This file finds a copier that has stopped.
@@ -79,8 +78,7 @@ func (r *round) findStall(ctx context.Context) {
 // lacksLastRecords reports whether records are pending. They count as unprovable instead if the target has
 // deleted records, and has no later copy.
 func (r *round) lacksLastRecords(p *Partition) bool {
-	isEmpty := !slices.ContainsFunc(r.targetsOf(p), func(tp offsetmap.TopicPartition) bool { return r.target.logs[tp].start < r.target.logs[tp].end })
-	hasNoCopy := isEmpty || p.Method != InOrder && !p.found.Moved
+	hasNoCopy := !r.targetHasRecords(p) || p.Method != InOrder && !p.found.Moved
 	return p.hasWaitedInVain() || p.found.Counts.Unprovable > 0 && hasNoCopy
 }
 
