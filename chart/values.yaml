@@ -134,6 +134,9 @@ jobs:
   resources:
     requests: {cpu: 100m, memory: 256Mi}
     limits: {memory: 2Gi}
+  # The requests of a rollback and of a repeated approval. With zero, their pods also fit on a full node.
+  # If the namespace has a LimitRange, set the smallest requests that it allows. Otherwise Kubernetes refuses those pods.
+  urgentRequests: {cpu: "0", memory: "0"}
   serviceAccountAnnotations: {}
   env: []
   envFrom: []

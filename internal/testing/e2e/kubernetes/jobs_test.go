@@ -1,6 +1,8 @@
 package kubernetes
 
 import (
+	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -154,6 +156,32 @@ func TestJobs_HaveANewNameExactlyIfTheyChange(t *testing.T) {
 	}
 	if jobs := of[*batch.Job](render(t, example(approval)...)); len(jobs) != 1 {
 		t.Errorf("an approval has %d Jobs, want no dry run with it", len(jobs))
+	}
+}
+
+func TestJobs_ThatEndAPauseCanMeetALimitRange(t *testing.T) {
+	t.Parallel()
+	api, err := apiServer()
+	must(t, err)
+	limited := api.Namespace(t)
+	must(t, api.Apply(t.Context(), fmt.Sprintf(`
+{apiVersion: v1, kind: ServiceAccount, metadata: {name: %[2]s, namespace: %[1]s}}
+---
+{apiVersion: v1, kind: LimitRange, metadata: {name: minimum, namespace: %[1]s}, spec: {limits: [{type: Container, min: {cpu: 10m, memory: 32Mi}}]}}
+`, limited, jobsName)))
+	admit := func(j *batch.Job) error {
+		p, err := json.Marshal(core.Pod{APIVersion: "v1", Kind: "Pod", Name: j.Name, Namespace: limited, Spec: j.Spec.Template.Spec})
+		must(t, err)
+		return api.Apply(t.Context(), string(p))
+	}
+	for step, change := range map[string]string{"rollback": "step=rollback", "approve": approval + ",approveAttempt=2"} {
+		if err := admit(job(t, render(t, example(change)...), step)); !strings.Contains(fmt.Sprint(err), "minimum cpu usage") {
+			t.Errorf("%s: got %v, want a refusal of the default requests", step, err)
+		}
+		raised := example(change, "jobs.urgentRequests.cpu=10m,jobs.urgentRequests.memory=32Mi")
+		if err := admit(job(t, render(t, raised...), step)); err != nil {
+			t.Errorf("%s: the namespace's minimum is refused: %v", step, err)
+		}
 	}
 }
 
