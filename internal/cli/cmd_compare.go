@@ -65,6 +65,8 @@ again if it resumed on the target at its present offsets. A skip exits with stat
 group without offsets on the target with 8. Repeats are not faults. If groups need other
 offsets, compare prints the translate command that plans them.
 
+With --metrics-addr, compare waits up to two minutes for a final scrape before it exits.
+
 With --connect and --connector, the brokers, the topics, their target names and the
 isolation level come from a MirrorSourceConnector's config. Other flags override them.
 The connector's Kafka credentials are never used.`, "",
