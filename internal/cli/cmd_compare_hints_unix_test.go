@@ -190,6 +190,23 @@ func TestAnOpenTransactionGetsAHint(t *testing.T) {
 	}
 }
 
+func TestAHintOffersSinceOnlyIfItCanHelp(t *testing.T) {
+	t.Parallel()
+	for noSince, want := range map[string]bool{"": true, "it would leave no record to compare": false} {
+		r := &compare.Report{
+			Outcome: compare.NotProven, Unprovable: 1,
+			Partitions: []compare.Partition{{Outcome: compare.NotProven, Unprovable: 1}},
+		}
+		if noSince != "" {
+			r.Causes = []compare.Cause{{Kind: compare.CauseShorterRetention, NoSince: noSince}}
+		}
+		hint := new(app).compareHint(new(compareFlags).withHint(r.Err(), r, compare.Options{}))
+		if !strings.Contains(hint, "rewind the copier") || strings.Contains(hint, "--since") != want {
+			t.Errorf("the hint is %q, want a rewind, and --since: %t", hint, want)
+		}
+	}
+}
+
 func TestAFailedReadGetsNoHintAboutLag(t *testing.T) {
 	t.Parallel()
 	r := &compare.Report{Outcome: compare.NotProven, Partitions: []compare.Partition{{Outcome: compare.NotProven, Reason: "connection refused"}}}
