@@ -4,7 +4,7 @@
 #   bench.sh 1.20.5 3.4.0-1.20 write DIR PARTITIONS SUBTASKS INLINE_THRESHOLD NOISE_OPERATORS [compress]
 #   bench.sh 1.20.5 3.4.0-1.20 print DIR [lean] > rows.tsv    # operator, topic, partition, subtask, next offset, stop
 #   bench.sh 1.20.5 3.4.0-1.20 time DIR ITERATIONS [lean]     # full: as Flink restores; lean: a seek to each split
-# HEAP is the JVM's largest heap. By default, 1g.
+# HEAP is the JVM's largest heap. By default, 1g. JAVA17_HOME must be the directory of Java 17.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 flink=${1:?see the head of bench.sh} connector=${2:?see the head of bench.sh}
