@@ -135,7 +135,7 @@ jobs:
     requests: {cpu: 100m, memory: 256Mi}
     limits: {memory: 2Gi}
   # The requests of a rollback and of a repeated approval. With zero, their pods also fit on a full node.
-  # If the namespace has a LimitRange, set the smallest requests that it allows. Otherwise Kubernetes refuses those pods.
+  # If the namespace has a LimitRange, set the smallest requests that it allows. Otherwise Kubernetes can refuse those pods.
   urgentRequests: {cpu: "0", memory: "0"}
   serviceAccountAnnotations: {}
   env: []

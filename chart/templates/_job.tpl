@@ -106,8 +106,8 @@ With its keys migration and files, the command is for that migration. Otherwise 
 {{- /* These end a pause, so they must start beside the Jobs that wait for that, also if those have filled the volume's node, or it is cordoned. */}}
 {{- if or (eq $job.step "rollback") (and (eq $job.step "approve") (gt (int $job.attempt) 1)) }}
   {{- $settings = deepCopy $v.jobs }}
-  {{- /* With --reuse-values, a release of an earlier chart lacks this value. */}}
-  {{- $requests := $settings.urgentRequests | default (dict "cpu" "0" "memory" "0") }}
+  {{- /* With --reuse-values, a release of an earlier chart lacks these defaults. */}}
+  {{- $requests := merge (dict) ($settings.urgentRequests | default dict) (dict "cpu" "0" "memory" "0") }}
   {{- $_ := set $settings "resources" (set ($settings.resources | default dict) "requests" $requests) }}
   {{- $cordon := dict "key" "node.kubernetes.io/unschedulable" "operator" "Exists" "effect" "NoSchedule" }}
   {{- $_ := set $settings "tolerations" (append ($settings.tolerations | default list) $cordon) }}

@@ -183,6 +183,12 @@ func TestJobs_ThatEndAPauseCanMeetALimitRange(t *testing.T) {
 			t.Errorf("%s: the namespace's minimum is refused: %v", step, err)
 		}
 	}
+	// Kubernetes would replace a missing request by the limit.
+	onlyCPU := job(t, render(t, example("step=rollback,jobs.urgentRequests.cpu=10m,jobs.urgentRequests.memory=null")...), "rollback")
+	requests := onlyCPU.Spec.Template.Spec.Containers[0].Resources.Requests
+	if memory, isSet := requests[core.ResourceMemory]; !isSet || !memory.IsZero() {
+		t.Errorf("the requests are %v, want a memory request of zero", requests)
+	}
 }
 
 func TestJobs_RunEveryStepOfThePage(t *testing.T) {
