@@ -142,9 +142,19 @@ func (p *Proof) Err() error {
 		return err
 	case isFault(err) && !p.Disruptions.Has(CauseJobRunning, CauseOtherWriter):
 		return hint.Next(err, "{run:update --dry-run --repair}")
-	default: // the usual steps include a rollback
-		return hint.Next(err, "{run:status}")
+	default:
+		return p.withStepInService(err)
 	}
+}
+
+// withStepInService replaces the usual next steps, which include a rollback, for a connector in service.
+func (p *Proof) withStepInService(err error) error {
+	// Only the first records of an adopted copy can be unprovable here, and status leaves those out.
+	if p.hasUnprovable() && len(p.Disruptions) == 0 {
+		return hint.Next(err, "{run:watch --from-start}, after you have changed the file as the error says. "+
+			"If the copy is meant to begin later, there is nothing to do")
+	}
+	return hint.Next(err, "{run:status}")
 }
 
 func (p *Proof) outcomeErr() error {
@@ -272,10 +282,14 @@ func (p *Proof) Next() (NextStep, bool) {
 		return NextStep{[]string{"rollback"}, "the target is not a correct copy"}, true
 	case p.Outcome == history.OutcomeTooManyRepeated:
 		return NextStep(stage.Acknowledge(p.Repeated)), true
-	case slices.ContainsFunc(p.Partitions, func(one PartitionProof) bool { return one.Outcome == string(proof.PartitionUnprovable) }):
+	case p.hasUnprovable():
 		return NextStep(stage.Unprovable()), true
 	}
 	return NextStep{}, false
+}
+
+func (p *Proof) hasUnprovable() bool {
+	return slices.ContainsFunc(p.Partitions, func(one PartitionProof) bool { return one.Outcome == string(proof.PartitionUnprovable) })
 }
 
 func countsOf(c proof.Counts) ProofCounts {

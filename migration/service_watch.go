@@ -79,7 +79,7 @@ func (m *Migration) verdictOn(p *Proof, now *judge.Status, plan *offsetmap.Plan)
 		err = errors.Join(s.stageErr(), err)
 	}
 	if len(now.Problems) == 0 {
-		return hint.Next(err, "{run:status}")
+		return p.withStepInService(err)
 	}
 	return hint.Next(err, "%s, %s", hint.Step(s.Next.Command), s.Next.Why)
 }

@@ -19,6 +19,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/advice"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
@@ -200,6 +201,9 @@ func TestWatch_DoesNotProveFromTheStartIfAnAdoptedCopyLacksItsFirstRecords(t *te
 				_, err := s.open().Watch(t.Context(), fromStart)
 				if !errors.Is(err, migration.ErrNotProven) || !strings.Contains(err.Error(), "first 5 source offsets") {
 					t.Fatalf("got %v, want the first records named, and no proof", err)
+				}
+				if step := hint.Of(err).Next.Step(); !slices.Contains(step, "--from-start") {
+					t.Errorf("the next step is %q, want another comparison from the start", step)
 				}
 			}
 			s.write("orders", 1)

@@ -229,7 +229,7 @@ func (p *pass) provenReport(t *service.Topic, r proof.PartitionReport) proof.Par
 		r.Limits = append(slices.Clip(r.Limits), limit)
 	case r.Reason != "", p.o.rereads(t):
 	case isPartial(t):
-		r.Reason = "the state topic does not have the start of this copy, so its earlier records are not compared"
+		r.Reason = "the start of this copy is not known, as after an adoption, so its earlier records are not compared"
 	case isRepaired && r.Outcome == proof.PartitionProven:
 		r.Reason = fmt.Sprintf("a repair has reset the counts, which begin at offset %d", at.From.Source)
 	}
