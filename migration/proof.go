@@ -150,9 +150,9 @@ func (p *Proof) Err() error {
 // withStepInService replaces the usual next steps, which include a rollback, for a connector in service.
 func (p *Proof) withStepInService(err error) error {
 	// Only the first records of an adopted copy can be unprovable here, and status leaves those out.
-	if p.hasUnprovable() && len(p.Disruptions) == 0 {
+	if p.hasUnprovable() && len(p.Disruptions) == 0 && !isFault(err) {
 		return hint.Next(err, "{run:watch --from-start}, after you have changed the file as the error says. "+
-			"If the copy is meant to begin later, there is nothing to do")
+			"If the copy is meant to begin later, those first records need no copy")
 	}
 	return hint.Next(err, "{run:status}")
 }
