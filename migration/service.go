@@ -157,6 +157,7 @@ func (m *Migration) cutoverOf(plan *offsetmap.Plan, past *history.View) *service
 	}
 	if h.Resumed && h.Start != nil {
 		c = m.startedCutover(plan, past)
+		applyNewStarts(&c.Record, h.NewStarts)
 	}
 	for _, e := range past.Entries {
 		if e.Act == journal.OpResume && e.Plan != plan.Digest {
@@ -187,6 +188,24 @@ func (m *Migration) startedCutover(plan *offsetmap.Plan, past *history.View) *se
 		c.OtherTopics = collect.SortedKeys(h.OtherTopics)
 	}
 	return c
+}
+
+// applyNewStarts replaces the starts of the plan that are offsets of a deleted target. The plan's proofs do not cover the new copies.
+func applyNewStarts(r *statetopic.Record, starts map[string]history.NewStart) {
+	for name, start := range starts {
+		t := r.Topics[name]
+		t.Epoch = start.Update
+		t.Start = map[int32]statetopic.Position{}
+		t.Repaired = map[int32]statetopic.Repaired{}
+		for _, c := range start.Partitions {
+			began := statetopic.Position{Source: max(0, service.ValueOf(c.Offset.Next())), Target: service.ValueOf(c.TargetEnd)}
+			t.Start[c.Partition] = began
+			// The repair has needed a waiver for every earlier offset.
+			t.Repaired[c.Partition] = statetopic.Repaired{Count: 1, Began: &began, Lost: began.Source}
+			r.Lost += began.Source
+		}
+		r.Topics[name] = t
+	}
 }
 
 // proofsOf returns what the journal's proofs of a plan have found.
@@ -406,7 +425,23 @@ func changedTargetIDs(h *history.Plan, r statetopic.Record) map[string]offsetmap
 	return changed
 }
 
-// journalRevision records the last update of a record and the new ids of its target topics, unless the journal has them.
+// newStarts returns where a repair has begun the copies again, for the topics whose targets have new ids.
+func newStarts(r statetopic.Record, targetIDs map[string]offsetmap.TopicID) (starts []offsetmap.CameTo) {
+	for _, name := range collect.SortedKeys(targetIDs) {
+		t := service.Topic{Topic: r.Topics[name]}
+		if t.Epoch == r.Origin {
+			continue
+		}
+		for _, partition := range collect.SortedKeys(t.Start) {
+			began, _ := t.Began(partition)
+			last, _ := offsetmap.Source(began.Source - 1) // none for a copy from offset 0
+			starts = append(starts, offsetmap.CameTo{TopicPartition: partitionOf(name, partition), Offset: last, TargetEnd: service.Next(began.Target)})
+		}
+	}
+	return starts
+}
+
+// journalRevision records the last update of a record and its new target topics, unless the journal has them.
 func (m *Migration) journalRevision(ctx context.Context, plan *offsetmap.Plan, h *history.Plan, r statetopic.Record) {
 	isKnown, targetIDs := h.Update != nil && h.Update.Draft == r.Revision, changedTargetIDs(h, r)
 	hasNews := !isKnown || len(targetIDs) > 0
@@ -416,7 +451,7 @@ func (m *Migration) journalRevision(ctx context.Context, plan *offsetmap.Plan, h
 	e := journal.Entry{
 		Act: journal.OpUpdate, Draft: r.Revision, Config: r.Config, ConfigDigest: r.ConfigDigest, PreviousConfig: h.Config,
 		Detail: "made from another directory", Request: m.changeRequest("/config"), Supersedes: h.Proofs.RepairedBy(r.RepairedAt),
-		TargetIDs: targetIDs,
+		TargetIDs: targetIDs, CameTo: newStarts(r, targetIDs),
 	}
 	if isKnown {
 		e.Detail = "a target topic has a new id"

@@ -102,6 +102,7 @@ type Entry struct {
 	// commit an offset. For a write, it has the offsets after the write. Older journals lack it.
 	Settled *Settled `json:"settled,omitempty"`
 	// CameTo is each partition's progress. It is set by a widen and by the end of a rollback.
+	// In an update with TargetIDs, it says where a repair has begun the copy in each recreated target.
 	CameTo  []offsetmap.CameTo `json:"cameTo,omitempty"`
 	Earlier []string           `json:"earlier,omitempty"` // plan: the digests of its earlier waves
 	Topics  []string           `json:"topics,omitempty"`  // plan: its source topics, sorted; update, rollback: the added ones; watch, acknowledge: the state topic that has it too

@@ -40,6 +40,8 @@ type Plan struct {
 	OtherTopics map[string]int
 	// TargetIDs is [journal.Entry.TargetIDs] of the start, with the changes of the updates.
 	TargetIDs map[string]offsetmap.TopicID
+	// NewStarts has the topics whose copy a repair has begun again in a recreated target, by source topic.
+	NewStarts map[string]NewStart
 
 	// DeletedTopics lists the topics that a rollback has left out, because the source had deleted them.
 	DeletedTopics []string
@@ -50,6 +52,12 @@ type Plan struct {
 	LastRollbackDone bool
 	// Aborted is true if any rollback has finished, and the plan was not resumed since.
 	Aborted bool
+}
+
+// A NewStart is where the copy of a topic has begun in a recreated target.
+type NewStart struct {
+	Update     string // the digest of the update that has recorded it
+	Partitions []offsetmap.CameTo
 }
 
 // EarlierHistories returns the history of each earlier wave, as input for [engine.CheckEarlierHistories].
@@ -69,6 +77,7 @@ func (v *View) Plan(digest string) *Plan {
 		Proofs: newProofs(),
 	}
 	r.OtherTopics, r.TargetIDs = map[string]int{}, map[string]offsetmap.TopicID{}
+	r.NewStarts = map[string]NewStart{}
 	for _, e := range v.own {
 		r.addConnectorEntry(e)
 		if e.Plan == digest {
@@ -227,6 +236,11 @@ func (r *replay) addUpdate(e *journal.Entry) {
 	r.AddedTopics = append(r.AddedTopics, e.Topics...)
 	maps.Copy(r.OtherTopics, e.OtherTopics)
 	maps.Copy(r.TargetIDs, e.TargetIDs)
+	starts := map[string]NewStart{}
+	for _, c := range e.CameTo {
+		starts[c.Topic] = NewStart{e.Draft, append(starts[c.Topic].Partitions, c)}
+	}
+	maps.Copy(r.NewStarts, starts)
 	if r.FirstConfig == nil {
 		r.FirstConfig = e.PreviousConfig
 	}

@@ -79,6 +79,9 @@ func firstWins[K comparable, V any](first, later map[K]V) map[K]V {
 type progressRecord map[offsetmap.TopicPartition]offsetmap.CameTo
 
 func (p progressRecord) add(e *journal.Entry) {
+	if e.Act == journal.OpUpdate { // it has where a copy has begun again, and not where it has stopped
+		return
+	}
 	for _, c := range e.CameTo {
 		if !c.TargetEnd.IsNone() && c.TargetEnd != p[c.TopicPartition].TargetEnd {
 			p[c.TopicPartition] = c
