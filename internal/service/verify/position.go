@@ -162,7 +162,7 @@ func (p *pass) diverge(ctx context.Context, t *service.Topic, partition int32, d
 	}
 	mayPrecedeAdoption := !hasStart && d.Target >= 0 && (at.FirstCopy == nil || d.First <= *at.FirstCopy)
 	if d.First < 0 || mayPrecedeAdoption {
-		from = p.earliestDamage(ctx, t, partition)
+		from = p.earliestDamage(ctx, t, partition, d)
 		if d.Target >= 0 {
 			from.Target = min(from.Target, d.Target)
 		}
@@ -212,7 +212,7 @@ func intactBefore(at statetopic.Cursor, target int64) int64 {
 
 // earliestDamage returns from where a copy must be compared again if the leader epochs do not locate a truncation. That is its
 // start, unless the target has the source's first record. No repair must have put the copy of an earlier record after that one.
-func (p *pass) earliestDamage(ctx context.Context, t *service.Topic, partition int32) statetopic.Position {
+func (p *pass) earliestDamage(ctx context.Context, t *service.Topic, partition int32, d proof.Divergence) statetopic.Position {
 	at := t.Partition(partition)
 	began, hasStart := t.Began(partition)
 	if !hasStart {
@@ -235,6 +235,9 @@ func (p *pass) earliestDamage(ctx context.Context, t *service.Topic, partition i
 		return began
 	case !hasStart && r.First.Source.IsNone(): // every copy is lost, so the copy may have begun with the source's first record
 		return statetopic.Position{Source: min(began.Source, s.from.Source)}
+	case beginsIntact && !isRepaired && t.IsForgotten: // the lost state may have had such a repair
+		start.Source = min(start.Source, max(d.First, s.from.Source))
+		return start
 	case beginsIntact && !isRepaired, start.Source < began.Source:
 		return start
 	default:

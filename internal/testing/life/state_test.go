@@ -174,6 +174,60 @@ func TestStatus_KnowsARecreatedTargetFromTheJournal(t *testing.T) {
 	}
 }
 
+// repairRecreatedTarget repairs a recreated target whose first records are copies of later ones. It returns their number in orders-0.
+func (l *life) repairRecreatedTarget() int64 {
+	l.stopByHand() // a running task would fail
+	l.noteRecreated("orders")
+	l.must(l.target.DeleteTopic("orders"))
+	l.must(l.target.CreateTopic("orders", l.width("orders"), nil))
+	l.resumeByHand()
+	l.writeCommitted(1)
+	copies := l.target.PartitionInfo("orders", 0).HighWatermark
+	if copies == 0 {
+		l.t.Fatal("the recreated target is empty, want copies before the repair")
+	}
+	l.visit()
+	return copies
+}
+
+func TestRepair_RestoresWhatAForgottenRepairHadCopied(t *testing.T) {
+	for start, seed := range map[string]uint64{"latest": newCopySeed, "cutover": cutoverSeed} {
+		t.Run(start, func(t *testing.T) {
+			withEvents(t, seed, func(l *life) {
+				l.write("orders", 2)
+				l.compareRecords()
+				copies := l.repairRecreatedTarget()
+				l.stopByHand()
+				l.loseStateTopic()
+				l.noteStateLost()
+				l.compareRecords()
+				l.resumeByHand()
+				l.visit()
+				l.truncate(l.target, firstOrders, copies)
+				l.unrepaired["orders"] = true
+				l.observe("orders")
+				l.compareRecords()
+			})
+		})
+	}
+}
+
+func TestStatus_KeepsTheWaivedLossOfARecreatedTargetAfterLostState(t *testing.T) {
+	afterCutover(t, func(l *life) {
+		l.write("orders", 20)
+		l.compareRecords()
+		l.must(l.source.DeleteRecords("orders", 0, 3))
+		l.repairRecreatedTarget()
+		const waived = "3 offsets"
+		l.loseStateTopic()
+		l.noteStateLost()
+		l.compareRecords()
+		if why := fmt.Sprint(l.wantProven("the repair is in the journal").Why); !strings.Contains(why, waived) {
+			t.Errorf("got %s, want the waived loss of %s", why, waived)
+		}
+	})
+}
+
 func TestWatch_DoesNotProveATargetThatWasLostWithItsState(t *testing.T) {
 	for start, seed := range variants(startsWithoutAdoption) {
 		t.Run(start, func(t *testing.T) {
