@@ -121,6 +121,9 @@ func withOrigin(stored, known statetopic.Record) statetopic.Record {
 			topic.TargetID = cmp.Or(topic.TargetID, adopted.TargetID)
 			topic.ExistedAtRemoval = adopted.ExistedAtRemoval
 			stored.Topics[name] = topic
+			for _, repaired := range topic.Repaired {
+				stored.Lost += repaired.Lost
+			}
 		}
 	}
 	return stored
