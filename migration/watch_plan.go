@@ -18,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/steps/engine"
 	"github.com/flinkmm2/flinkmm2/internal/steps/history"
+	"github.com/flinkmm2/flinkmm2/internal/text/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -90,6 +91,10 @@ func (w *watcher) checkProvable(ctx context.Context) error {
 	rows := w.o.Shard.rows(plan)
 	if len(rows) == 0 {
 		return fmt.Errorf("shard %s has no partition: the plan has %d", w.o.Shard, len(plan.Body.Rows))
+	}
+	if replaced := collect.SortedKeys(w.past.Plan(plan.Digest).NewStarts); len(replaced) > 0 {
+		err := fmt.Errorf("%w: the plan can no longer be compared, because the target of %s was recreated and repaired", ErrNotProven, english.Few(replaced))
+		return hint.Next(err, "{run:status}, which has the verdict on the new copy")
 	}
 	source, err := kafkaread.Topics(ctx, m.source.Admin, distinct(rows, func(r offsetmap.Row) string { return r.Topic })...)
 	if err != nil {

@@ -213,17 +213,34 @@ func TestRepair_RestoresWhatAForgottenRepairHadCopied(t *testing.T) {
 }
 
 func TestStatus_KeepsTheWaivedLossOfARecreatedTargetAfterLostState(t *testing.T) {
+	for name, adopt := range map[string]func(*life){
+		"in the cutover's directory":   func(*life) {},
+		"adopted in another directory": func(l *life) { l.inClone(l.visit) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			afterCutover(t, func(l *life) {
+				l.write("orders", 20)
+				l.compareRecords()
+				l.expire(firstOrders, 3)
+				l.repairRecreatedTarget()
+				l.loseStateTopic()
+				l.noteStateLost()
+				adopt(l)
+				l.compareRecords()
+				if why := fmt.Sprint(l.wantProven("the repair is in the journal").Why); !strings.Contains(why, "loss of up to 3 offsets") {
+					t.Errorf("got %s, want the waived loss", why)
+				}
+			})
+		})
+	}
+}
+
+func TestWatch_DoesNotJudgeARecreatedTargetByThePlansOffsets(t *testing.T) {
 	afterCutover(t, func(l *life) {
-		l.write("orders", 20)
-		l.compareRecords()
-		l.must(l.source.DeleteRecords("orders", 0, 3))
 		l.repairRecreatedTarget()
-		const waived = "3 offsets"
-		l.loseStateTopic()
-		l.noteStateLost()
-		l.compareRecords()
-		if why := fmt.Sprint(l.wantProven("the repair is in the journal").Why); !strings.Contains(why, waived) {
-			t.Errorf("got %s, want the waived loss of %s", why, waived)
+		err := l.watch(migration.UntilCaughtUp())
+		if migration.ExitStatus(err) != migration.ExitNotProven || !strings.Contains(err.Error(), "orders was recreated") {
+			t.Errorf("got %v, want a refusal that names the topic", err)
 		}
 	})
 }
