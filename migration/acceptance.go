@@ -162,7 +162,7 @@ func (m *Migration) AcceptanceList(ctx context.Context, plan *offsetmap.Plan, r 
 		err = errors.Join(fmt.Errorf("%w:%s", ErrNotProven, strings.Join(open, "")), seen.disruptions().Err())
 		if len(seen.problems()) > 0 {
 			err = hint.Next(err, "%s, %s", hint.Step(seen.next.Command), seen.next.Why)
-		} else if next := seen.stepAfterRepair(); seen.isRepaired() {
+		} else if next := seen.stepAfterRepair(); seen.noSignOff != "" || seen.isRepaired() {
 			err = hint.Next(err, "%s: %s", hint.Step(next.Command), next.Why)
 		}
 		return list, err
@@ -213,8 +213,8 @@ type acceptanceFacts struct {
 	verified offsetmap.Fact[*verify.Result]
 	verdict  *judge.Status // nil if it is not known
 	next     NextStep
-	// hasLostTopic says that the source has deleted or recreated a topic, so that the plan can get no new proof.
-	hasLostTopic bool
+	// noSignOff says why a repaired copy has no proof of the plan, and can get none. It is empty if a sign-off is possible.
+	noSignOff string
 
 	// first and later are the two samples of the connector, and between is the time between them.
 	first, later   connectorSample
@@ -262,8 +262,11 @@ func (m *Migration) readAcceptanceFacts(ctx context.Context, plan *offsetmap.Pla
 	f.verified = factOf(m.verifyForAcceptance(ctx, past, &f))
 	if f.verdict != nil {
 		f.drift, f.next = f.verdict.Drift, m.statusOf(f.verdict, plan).Next
+		f.noSignOff = whyObsolete(plan, f.past, f.verdict.Record)
 	}
-	f.hasLostTopic = len(m.lostTopics(ctx, plan, nil)) > 0
+	if f.isRepaired() && len(m.lostTopics(ctx, plan, nil)) > 0 {
+		f.noSignOff = "the source has deleted or recreated one of its topics"
+	}
 	return f
 }
 
@@ -300,11 +303,13 @@ func (f acceptanceFacts) isRepaired() bool {
 }
 
 func (f acceptanceFacts) stepAfterRepair() NextStep {
-	const repaired = "the copy has been repaired and needs no rollback, "
-	if f.hasLostTopic {
-		return NextStep{[]string{"status"}, repaired + "but the cutover cannot be signed off, because the source has deleted or recreated one of its topics"}
+	if f.noSignOff != "" {
+		return NextStep{[]string{"status"}, "it has the verdict on the repaired copy; the cutover cannot be signed off, because " + f.noSignOff}
 	}
-	return NextStep{[]string{"watch", "--until", "caught-up"}, repaired + "but the acceptance needs a proof from after the repair, so do not give it the old proof again"}
+	return NextStep{
+		[]string{"watch", "--until", "caught-up"},
+		"the copy has been repaired and needs no rollback, but the acceptance needs a proof from after the repair, so do not give it the old proof again",
+	}
 }
 
 func (f acceptanceFacts) disruptions() Disruptions { return disruptionsOf(f.problems()) }

@@ -99,11 +99,12 @@ func (p criterion) evaluate(f acceptanceFacts, r AcceptanceRequest) Criterion {
 	}
 	out.Next = cmp.Or(j.next, p.next)
 	next, final := f.proof.Next()
-	if f.isRepaired() {
+	if f.noSignOff != "" || f.isRepaired() {
 		out.Next = strings.TrimSuffix(out.Next, orRollBack)
 		next = f.stepAfterRepair()
 	}
-	if final && !j.hasProblem && slices.Contains([]AcceptanceID{AcceptFirstRecord, AcceptNothingMissing, AcceptRunning}, p.id) {
+	needsProof := final && slices.Contains([]AcceptanceID{AcceptFirstRecord, AcceptNothingMissing, AcceptRunning}, p.id)
+	if !j.hasProblem && (needsProof || f.noSignOff != "") {
 		out.Next = fmt.Sprintf("`flinkmm2 -f <MIGRATION> %s`: %s", strings.Join(next.Command, " "), next.Why)
 	}
 	return out
@@ -186,6 +187,10 @@ func checkOffsetsImported(f acceptanceFacts, j *evaluation) {
 
 // proofOf returns the proof if it has every partition that the migration covers now.
 func (f acceptanceFacts) proofOf(j *evaluation) *Proof {
+	if f.noSignOff != "" {
+		j.addViolation("no proof of the plan counts, because %s", f.noSignOff)
+		return nil
+	}
 	if f.proof == nil {
 		j.addUnknown("there is no proof of the plan")
 		return nil

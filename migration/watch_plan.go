@@ -29,8 +29,15 @@ func (w *watcher) prove(ctx context.Context) (*Proof, error) {
 	if err := w.checkProvable(ctx); err != nil {
 		return nil, err
 	}
+	reader := *w.judge
+	reader.NeedsNoWorkers = true
+	stored, _ := reader.ReadRecord(ctx) // a proof must work without the state
+	if why := whyObsolete(w.plan, w.past.Plan(w.plan.Digest), stored); why != "" {
+		err := fmt.Errorf("%w: the cutover can no longer be compared or signed off, because %s", ErrNotProven, why)
+		return nil, hint.Next(err, "{run:status}, which has the verdict on the new copy")
+	}
 	isComparedOnce := w.m.service.Unverified && !w.owesProof(ctx)
-	c, record := w.connectorOfPlan(ctx)
+	c, record := w.connectorOfPlan(stored)
 	v, err := w.compareStrictly(ctx, c, record)
 	if err != nil {
 		return nil, err
@@ -92,10 +99,6 @@ func (w *watcher) checkProvable(ctx context.Context) error {
 	if len(rows) == 0 {
 		return fmt.Errorf("shard %s has no partition: the plan has %d", w.o.Shard, len(plan.Body.Rows))
 	}
-	if replaced := collect.SortedKeys(w.past.Plan(plan.Digest).NewStarts); len(replaced) > 0 {
-		err := fmt.Errorf("%w: the plan can no longer be compared, because the target of %s was recreated and repaired", ErrNotProven, english.Few(replaced))
-		return hint.Next(err, "{run:status}, which has the verdict on the new copy")
-	}
 	source, err := kafkaread.Topics(ctx, m.source.Admin, distinct(rows, func(r offsetmap.Row) string { return r.Topic })...)
 	if err != nil {
 		return err
@@ -117,12 +120,25 @@ func (w *watcher) checkProvable(ctx context.Context) error {
 	return nil
 }
 
+// whyObsolete says why the offsets of a plan, and its proofs, do not describe the copy any more. It is empty if they do.
+// Only the record knows a recent repair from another directory, and only the journal knows one after the state was lost.
+func whyObsolete(plan *offsetmap.Plan, past *history.Plan, r statetopic.Record) string {
+	restarted := collect.Without(topicsOf(plan), func(name string) bool {
+		_, isInJournal := past.NewStarts[name]
+		t, isRecorded := r.Topics[name]
+		isInRecord := r.Origin == plan.Digest && isRecorded && t.Epoch != plan.Digest
+		return !isInJournal && !isInRecord
+	})
+	if len(restarted) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("a repair has begun the copy of %s again after a topic was recreated", english.Few(restarted))
+}
+
 // connectorOfPlan returns the judge and its record if that is about the plan's copy. Otherwise, for example after another
 // cutover, it returns a connector that knows only the journal, and keeps its progress in memory.
-func (w *watcher) connectorOfPlan(ctx context.Context) (*service.Connector, statetopic.Record) {
-	reader := *w.judge
-	reader.NeedsNoWorkers = true
-	if r, _ := reader.ReadRecord(ctx); continuesPlan(r, w.plan) { // a proof must work without the state
+func (w *watcher) connectorOfPlan(r statetopic.Record) (*service.Connector, statetopic.Record) {
+	if continuesPlan(r, w.plan) {
 		return w.judge, r
 	}
 	alone := *w.judge

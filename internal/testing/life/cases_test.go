@@ -261,17 +261,31 @@ func TestAccept_AdvisesNoRollbackOfARepairedCopy(t *testing.T) {
 		l.compareRecords()
 		l.visit()
 		l.wantProven("the recreated topic was repaired")
-		err := l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
-			list, err := w.Accept(ctx, migration.AcceptanceRequest{Between: time.Second})
-			if text := fmt.Sprint(list); !strings.Contains(text, "signed off") || strings.Contains(text, "roll back") {
-				l.t.Errorf("got %s, want criteria that advise no rollback", text)
-			}
-			return err
-		})
-		if next := hint.Go.Advice(err).Command; !slices.Equal(next, []string{"status"}) {
-			l.t.Errorf("got the step %q after %v, want status", next, err)
-		}
+		l.wantNoSignOff()
 	})
+}
+
+// wantNoSignOff holds that accept says why the cutover cannot be signed off, and advises neither a rollback nor a new proof.
+func (l *life) wantNoSignOff() {
+	var list *migration.AcceptanceList
+	err := l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) (err error) {
+		list, err = w.Accept(ctx, migration.AcceptanceRequest{Between: time.Second})
+		return err
+	})
+	if list == nil {
+		l.t.Fatalf("got %v, want a list", err)
+	}
+	for _, c := range list.Points {
+		if c.ID == migration.AcceptNothingMissing && (c.State != migration.NotProven || !strings.Contains(c.Next, "signed off")) {
+			l.t.Errorf("got %+v, want an open criterion that rules out the sign-off", c)
+		}
+		if strings.Contains(c.Next, "roll back") || strings.Contains(c.Next, "watch --") {
+			l.t.Errorf("got the step %q for %s, want neither a rollback nor a proof", c.Next, c.ID)
+		}
+	}
+	if next := hint.Go.Advice(err).Command; !slices.Equal(next, []string{"status"}) {
+		l.t.Errorf("got the step %q after %v, want status", next, err)
+	}
 }
 
 // pause pauses the connector. A task still copies what its current poll returns, and a poll lasts for a second.

@@ -235,14 +235,38 @@ func TestStatus_KeepsTheWaivedLossOfARecreatedTargetAfterLostState(t *testing.T)
 	}
 }
 
+// repairsOfARecreatedTarget are the places from which such a repair is made.
+var repairsOfARecreatedTarget = map[string]func(*life){
+	"in the cutover's directory": func(l *life) { l.repairRecreatedTarget() },
+	"in another directory":       func(l *life) { l.inClone(func() { l.repairRecreatedTarget() }) },
+}
+
 func TestWatch_DoesNotJudgeARecreatedTargetByThePlansOffsets(t *testing.T) {
-	afterCutover(t, func(l *life) {
-		l.repairRecreatedTarget()
-		err := l.watch(migration.UntilCaughtUp())
-		if migration.ExitStatus(err) != migration.ExitNotProven || !strings.Contains(err.Error(), "orders was recreated") {
-			t.Errorf("got %v, want a refusal that names the topic", err)
-		}
-	})
+	for name, repair := range repairsOfARecreatedTarget {
+		t.Run(name, func(t *testing.T) {
+			afterCutover(t, func(l *life) {
+				repair(l)
+				err := l.watch(migration.UntilCaughtUp())
+				if migration.ExitStatus(err) != migration.ExitNotProven || !strings.Contains(err.Error(), "copy of orders") {
+					t.Errorf("got %v, want a refusal that names the topic", err)
+				}
+			})
+		})
+	}
+}
+
+func TestAccept_DoesNotSignOffWithTheProofOfADeletedTarget(t *testing.T) {
+	for name, repair := range repairsOfARecreatedTarget {
+		t.Run(name, func(t *testing.T) {
+			afterCutover(t, func(l *life) {
+				l.write("orders", 20)
+				l.pass()
+				l.must(l.watch(migration.UntilCaughtUp()))
+				repair(l)
+				l.wantNoSignOff()
+			})
+		})
+	}
 }
 
 func TestWatch_DoesNotProveATargetThatWasLostWithItsState(t *testing.T) {
