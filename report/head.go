@@ -97,7 +97,7 @@ func (d *Document) addStatus(s *migration.Status) {
 	case s.Err() == nil && toneOf(d.Verdict) != good && toneOf(d.Verdict) != bad:
 		return
 	}
-	if verdict != d.Verdict || s.Err() != nil && verdict == "not-proven" {
+	if verdict != d.Verdict || s.Err() != nil && verdict == "not-proven" || s.Lost > 0 { // an earlier proof knows no loss that a repair has waived
 		d.Verdict = verdict
 		d.Summary = fmt.Sprintf("The stage at %s is %s: %s. That replaces the result of any earlier proof in this report.",
 			s.At, tables.PlainStage(s.Stage), clean(strings.Join(s.Why, "; ")))
