@@ -116,7 +116,7 @@ const (
 // AcceptanceList evaluates the sign-off criteria of a started migration. It first compares the records that are
 // not verified yet, and saves only that progress. Any problem of [Migration.Status] keeps a criterion open.
 // It compares topic configs, ACLs and group offsets with the values that
-// [Migration.Start] recorded, and names any changes.
+// [Migration.Start] recorded, and names any changes. There is no sign-off once a recreated topic was repaired.
 //
 // If a criterion is not proven, AcceptanceList returns the list together with an error that
 // wraps [ErrNotProven], and also [ErrDisrupted] if the job runs again or the connector was deleted,
@@ -162,7 +162,7 @@ func (m *Migration) AcceptanceList(ctx context.Context, plan *offsetmap.Plan, r 
 		err = errors.Join(fmt.Errorf("%w:%s", ErrNotProven, strings.Join(open, "")), seen.disruptions().Err())
 		if len(seen.problems()) > 0 {
 			err = hint.Next(err, "%s, %s", hint.Step(seen.next.Command), seen.next.Why)
-		} else if next := seen.stepAfterRepair(); seen.noSignOff != "" || seen.isRepaired() {
+		} else if next, found := seen.stepAfterRepair(); found {
 			err = hint.Next(err, "%s: %s", hint.Step(next.Command), next.Why)
 		}
 		return list, err
@@ -302,13 +302,16 @@ func (f acceptanceFacts) isRepaired() bool {
 	return f.proof != nil && isFault(f.proof.outcomeErr()) && isCompared && f.verdict.Stage == stage.Proven
 }
 
-func (f acceptanceFacts) stepAfterRepair() NextStep {
-	if f.noSignOff != "" {
-		return NextStep{[]string{"status"}, "it has the verdict on the repaired copy; the cutover cannot be signed off, because " + f.noSignOff}
-	}
-	return NextStep{
-		[]string{"watch", "--until", "caught-up"},
-		"the copy has been repaired and needs no rollback, but the acceptance needs a proof from after the repair, so do not give it the old proof again",
+// stepAfterRepair returns the next step if a repair has outdated the proof.
+func (f acceptanceFacts) stepAfterRepair() (_ NextStep, found bool) {
+	switch {
+	case f.noSignOff != "":
+		return NextStep{[]string{"status"}, "the cutover cannot be signed off, because " + f.noSignOff + "; only the status has a verdict on the repaired copy"}, true
+	case f.isRepaired():
+		const why = "the copy has been repaired and needs no rollback, but the acceptance needs a proof from after the repair, so do not give it the old proof again"
+		return NextStep{[]string{"watch", "--until", "caught-up"}, why}, true
+	default:
+		return NextStep{}, false
 	}
 }
 

@@ -99,15 +99,19 @@ func (p criterion) evaluate(f acceptanceFacts, r AcceptanceRequest) Criterion {
 	}
 	out.Next = cmp.Or(j.next, p.next)
 	next, final := f.proof.Next()
-	if f.noSignOff != "" || f.isRepaired() {
+	if step, found := f.stepAfterRepair(); found {
 		out.Next = strings.TrimSuffix(out.Next, orRollBack)
-		next = f.stepAfterRepair()
+		next = step
 	}
-	needsProof := final && slices.Contains([]AcceptanceID{AcceptFirstRecord, AcceptNothingMissing, AcceptRunning}, p.id)
-	if !j.hasProblem && (needsProof || f.noSignOff != "") {
-		out.Next = fmt.Sprintf("`flinkmm2 -f <MIGRATION> %s`: %s", strings.Join(next.Command, " "), next.Why)
+	if final && !j.hasProblem && slices.Contains([]AcceptanceID{AcceptFirstRecord, AcceptNothingMissing, AcceptRunning}, p.id) {
+		out.Next = adviceOf(next)
 	}
 	return out
+}
+
+// adviceOf returns a step as the advice of a criterion.
+func adviceOf(next NextStep) string {
+	return fmt.Sprintf("`flinkmm2 -f <MIGRATION> %s`: %s", strings.Join(next.Command, " "), next.Why)
 }
 
 const orRollBack = "; otherwise roll back: `flinkmm2 -f <MIGRATION> rollback`"
@@ -187,8 +191,7 @@ func checkOffsetsImported(f acceptanceFacts, j *evaluation) {
 
 // proofOf returns the proof if it has every partition that the migration covers now.
 func (f acceptanceFacts) proofOf(j *evaluation) *Proof {
-	if f.noSignOff != "" {
-		j.addViolation("no proof of the plan counts, because %s", f.noSignOff)
+	if f.rejectsProofs(j) {
 		return nil
 	}
 	if f.proof == nil {
@@ -216,6 +219,17 @@ func (f acceptanceFacts) proofOf(j *evaluation) *Proof {
 		return nil
 	}
 	return f.proof
+}
+
+// rejectsProofs reports whether a repair has left the plan without a proof that counts, and notes why.
+func (f acceptanceFacts) rejectsProofs(j *evaluation) bool {
+	if f.noSignOff == "" {
+		return false
+	}
+	j.addViolation("no proof of the plan counts, because %s", f.noSignOff)
+	next, _ := f.stepAfterRepair()
+	j.next = cmp.Or(j.next, adviceOf(next))
+	return true
 }
 
 // coversPlan reports whether a proof covers all partitions of the plan.
@@ -339,7 +353,7 @@ func (j *evaluation) addProblems(f acceptanceFacts, id AcceptanceID) bool {
 		if criterionOf(p.Kind) == id {
 			j.addViolation("%s", p.Detail)
 			j.hasProblem = true
-			j.next = fmt.Sprintf("`flinkmm2 -f <MIGRATION> %s`: %s", strings.Join(f.next.Command, " "), f.next.Why)
+			j.next = adviceOf(f.next)
 		}
 	}
 	return j.hasProblem
@@ -544,6 +558,8 @@ func workerAddresses(s connectrest.Status) []string {
 func checkRestart(f acceptanceFacts, j *evaluation) {
 	p := f.restart
 	switch {
+	case f.rejectsProofs(j):
+		return
 	case p == nil:
 		j.addUnknown("nothing was recorded before and after a restart")
 		return

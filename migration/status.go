@@ -247,11 +247,11 @@ func (r *statusReading) isJudged() bool {
 
 // addSignOff gives a healthy copy the next step of its migration.
 func (r *statusReading) addSignOff(s *Status, facts stage.Facts) {
-	switch proofs := r.past.Plan(r.plan.Digest).Proofs; {
-	case s.UpdatePending:
+	switch past := r.past.Plan(r.plan.Digest); {
+	case s.UpdatePending, whyObsolete(r.plan, past, r.verdict.Record) != "":
 	case s.Stage == StageProven:
 		s.Next = NextStep(stage.AfterProof(facts))
-	case s.Stage == StageRunning && len(proofs.Unprovable) > 0 && !r.m.hasStateTopic():
+	case s.Stage == StageRunning && len(past.Proofs.Unprovable) > 0 && !r.m.hasStateTopic():
 		s.Next = NextStep(stage.Unprovable())
 	}
 }

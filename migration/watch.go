@@ -100,7 +100,8 @@ const defaultWatchTimeout = 10 * time.Minute
 //   - [ErrNoProgress] if the connector is running but no records arrive;
 //   - [ErrProgressWithoutRecords] if Connect stores offsets of records that the target lacks;
 //   - [ErrNotProven] if the proof is incomplete, the journal has no start record, there
-//     is nothing to copy, or a source topic or a repaired target topic of the plan was recreated.
+//     is nothing to copy, a source topic of the plan was recreated, or a target topic was
+//     recreated and then repaired.
 //
 // With [WithService], a watch continues where the last comparison has ended, unless Until limits it to some records.
 // After the cutover's proof, and without Until or Shard, the plan may be nil, and the error also has the problems of

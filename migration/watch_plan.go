@@ -123,16 +123,18 @@ func (w *watcher) checkProvable(ctx context.Context) error {
 // whyObsolete says why the offsets of a plan, and its proofs, do not describe the copy any more. It is empty if they do.
 // Only the record knows a recent repair from another directory, and only the journal knows one after the state was lost.
 func whyObsolete(plan *offsetmap.Plan, past *history.Plan, r statetopic.Record) string {
-	restarted := collect.Without(topicsOf(plan), func(name string) bool {
+	var restarted []string
+	for _, name := range topicsOf(plan) {
 		_, isInJournal := past.NewStarts[name]
 		t, isRecorded := r.Topics[name]
-		isInRecord := r.Origin == plan.Digest && isRecorded && t.Epoch != plan.Digest
-		return !isInJournal && !isInRecord
-	})
+		if isInJournal || r.Origin == plan.Digest && isRecorded && !t.Adopted && t.Epoch != plan.Digest {
+			restarted = append(restarted, name)
+		}
+	}
 	if len(restarted) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("a repair has begun the copy of %s again after a topic was recreated", english.Few(restarted))
+	return fmt.Sprintf("a repair has copied %s again, after a source or target topic was recreated", english.Few(restarted))
 }
 
 // connectorOfPlan returns the judge and its record if that is about the plan's copy. Otherwise, for example after another

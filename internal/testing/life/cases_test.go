@@ -27,7 +27,7 @@ import (
 )
 
 const (
-	// cutoverSeed draws a cutover of two topics, with a window of an hour.
+	// cutoverSeed draws a cutover of two topics.
 	cutoverSeed = 20
 	// newCopySeed draws a new copy of two topics from their end offsets.
 	newCopySeed = 1798748136612
@@ -50,18 +50,18 @@ func afterCutover(t *testing.T, happen func(*life)) {
 			l.t.Fatal("the seed draws a new copy, want a cutover")
 		}
 		happen(l)
-	})
+	}, func(l *life) { l.window = time.Hour })
 }
 
 // withEvents lets events happen after the start that a seed draws, and then lets the operator come.
-func withEvents(t *testing.T, seed uint64, happen func(*life)) {
+func withEvents(t *testing.T, seed uint64, happen func(*life), beforeStart ...func(*life)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		live(t, seed, func(l *life) {
 			happen(l)
 			l.pass()
 			l.visit()
-		})
+		}, beforeStart...)
 	})
 }
 

@@ -247,7 +247,7 @@ func TestWatch_DoesNotJudgeARecreatedTargetByThePlansOffsets(t *testing.T) {
 			afterCutover(t, func(l *life) {
 				repair(l)
 				err := l.watch(migration.UntilCaughtUp())
-				if migration.ExitStatus(err) != migration.ExitNotProven || !strings.Contains(err.Error(), "copy of orders") {
+				if migration.ExitStatus(err) != migration.ExitNotProven || !strings.Contains(err.Error(), "copied orders again") {
 					t.Errorf("got %v, want a refusal that names the topic", err)
 				}
 			})
@@ -267,6 +267,53 @@ func TestAccept_DoesNotSignOffWithTheProofOfADeletedTarget(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestStatus_AdvisesNoSignOffOfARecreatedTargetAfterLostState(t *testing.T) {
+	afterCutover(t, func(l *life) {
+		l.must(l.watchWith(workspace.WatchOptions{BeforeRestart: true}))
+		l.repairRecreatedTarget()
+		l.loseStateTopic()
+		l.noteStateLost()
+		l.compareRecords()
+		if next := l.wantProven("the repair is in the journal").Next; len(next.Command) > 0 {
+			t.Errorf("got the step %v, want none", next)
+		}
+	})
+}
+
+func TestReport_NamesTheLossThatARepairHasWaived(t *testing.T) {
+	afterCutover(t, func(l *life) {
+		l.write("orders", 20)
+		l.compareRecords()
+		l.expire(firstOrders, 3)
+		l.repairRecreatedTarget()
+		l.must(l.run(&process{}, func(_ context.Context, w *workspace.Workspace) error {
+			d, err := w.Report("")
+			if err == nil && !strings.Contains(d.Summary, "loss of up to 3 offsets") {
+				t.Errorf("got %q, want the waived loss", d.Summary)
+			}
+			return err
+		}))
+	})
+}
+
+func TestWatch_DoesNotTakeARepairAfterAnAdoptionForARecreatedTopic(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		l.loseStateTopic()
+		l.noteStateLost()
+		l.inClone(func() {
+			l.visit()
+			l.loseAnOrder()
+			if err := l.watchAlone(); !errors.Is(err, migration.ErrProofFailed) {
+				t.Fatalf("got %v, want a gap", err)
+			}
+			l.visit()
+		})
+		if err := l.watch(migration.UntilCaughtUp()); strings.Contains(fmt.Sprint(err), "recreated") {
+			t.Errorf("got %v, but no topic was recreated", err)
+		}
+	})
 }
 
 func TestWatch_DoesNotProveATargetThatWasLostWithItsState(t *testing.T) {

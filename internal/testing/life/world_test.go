@@ -71,7 +71,8 @@ type life struct {
 	dir     string
 	commits []commit // the last one is in the files
 
-	windowEnd    time.Time // of the rollback; zero for a new copy
+	window       time.Duration // of the rollback; the seed draws it by default
+	windowEnd    time.Time     // zero for a new copy
 	rollingBack  bool
 	returned     bool // to Flink
 	workerIsDown bool
@@ -435,7 +436,7 @@ func (l *life) startJob(topics []string) {
 
 // cutOver replaces the job while its topics receive records.
 func (l *life) cutOver() {
-	window := pick(l, 20*time.Second, 90*time.Second, time.Hour, time.Hour)
+	window := cmp.Or(l.window, pick(l, 20*time.Second, 90*time.Second, time.Hour, time.Hour))
 	l.note("a cutover with a rollback window of %s", window)
 	l.edit(`\nattest:.*\n`, fmt.Sprintf("\nwindow: 1s\nattest:\n  rollbackWindow: {value: %s}\n", window))
 
