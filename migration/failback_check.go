@@ -87,13 +87,14 @@ func (f *failback) check(ctx context.Context, known []offsetmap.Finding) error {
 	account, done := f.m.newAccountant(ctx, f.plan, f.waivers)
 	defer done()
 	if f.offsets == nil {
-		unusable = expiredSince(f.plan, f.seen)
+		account.recall(ctx)
+		unusable = slices.Concat(expiredSince(f.plan, f.seen), account.lostBeforeCutover())
 	} else {
 		account.ask(ctx)
 		found = slices.Concat(found, account.findings(ctx), account.unknownLoss(account.neverCompared(ctx)))
 		var rows []offsetmap.Reverse
-		if rows, unusable = reverseOffsets(f.plan, f.seen, f.waivers); rows != nil {
-			moved = f.checkOffsetsCurrent(ctx, rows)
+		if rows, unusable = reverseOffsets(f.plan, f.seen, account.Record, f.waivers); rows != nil {
+			moved = f.checkOffsetsCurrent(ctx, rows, account.Record)
 		}
 	}
 	f.findings = offsetmap.Accept(slices.Concat(found, unusable, moved), f.waivers)

@@ -14,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/files/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/steps/engine"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -55,9 +56,11 @@ func (b TailBounds) check() error {
 
 // readDelivered compares the stable end of the target with the source, from each C' onward.
 // Errors are reported as doubts, because they must not block a rollback.
-func (m *Migration) readDelivered(ctx context.Context, plan *offsetmap.Plan, rows []offsetmap.Reverse, seen engine.Observed, bounds TailBounds) []DeliveredPartition {
+func (m *Migration) readDelivered(
+	ctx context.Context, plan *offsetmap.Plan, rows []offsetmap.Reverse, seen engine.Observed, r statetopic.Record, bounds TailBounds,
+) []DeliveredPartition {
 	measured := valueOf(seen.Measured)
-	begin, ends := cutoverOffsets(plan), startEnds(plan, seen)
+	begin, ends := copyStarts(plan, seen, r)
 	options := proof.DeliveredOptions{
 		Source:     m.source.readAt(plan.Body.Isolation),
 		Target:     m.target.readAt(offsetmap.ReadCommitted),
@@ -92,7 +95,7 @@ func (m *Migration) readDelivered(ctx context.Context, plan *offsetmap.Plan, row
 
 // checkOffsetsCurrent compares the rollback offsets with the current state: M of every partition, and
 // how far the target shows that MirrorMaker 2 copied after M.
-func (f *failback) checkOffsetsCurrent(ctx context.Context, rows []offsetmap.Reverse) []offsetmap.Finding {
+func (f *failback) checkOffsetsCurrent(ctx context.Context, rows []offsetmap.Reverse, record statetopic.Record) []offsetmap.Finding {
 	b := f.offsets
 	// A topic that was created since the rollback changes nothing unless it was copied.
 	known := map[string]bool{}
@@ -115,7 +118,7 @@ func (f *failback) checkOffsetsCurrent(ctx context.Context, rows []offsetmap.Rev
 		}
 	}
 	// Read without limits, to cover whatever the rollback read.
-	for _, now := range f.m.readDelivered(ctx, f.plan, claimed, f.seen, TailBounds{Records: math.MaxInt64, Bytes: math.MaxInt64, Within: math.MaxInt64}) {
+	for _, now := range f.m.readDelivered(ctx, f.plan, claimed, f.seen, record, TailBounds{Records: math.MaxInt64, Bytes: math.MaxInt64, Within: math.MaxInt64}) {
 		switch had := b.Next(now.TopicPartition); {
 		case had.Compare(now.Next) > 0 && now.Doubt != "":
 			out = append(out, offsetsChangedFinding(now.String(),

@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/consumers/readers"
 	"github.com/flinkmm2/flinkmm2/internal/files/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/steps/engine"
 	"github.com/flinkmm2/flinkmm2/internal/steps/history"
@@ -82,7 +83,7 @@ type RolledBack struct {
 //
 // If the cutover has drained a topic, Rollback tries that drain before the stop, and repeats it afterwards: see [WithDrain].
 //
-// Six cases block until they are waived in [RollbackOptions.Acceptances]:
+// Seven cases block until they are waived in [RollbackOptions.Acceptances]:
 //
 //   - rollback/not-fenced: workers with exactly-once support could not fence the stopped tasks.
 //   - rollback/operator: Strimzi might resume the connector. With [WithConnectorResource], Rollback
@@ -94,6 +95,7 @@ type RolledBack struct {
 //     and so does a later proof that finds every record of the same range. With a plan from a savepoint,
 //     it blocks before the connector is stopped.
 //     Waive it for [journal.FormOldSavepoint], which copies those records again.
+//   - rollback/lost-before-cutover: the target has lost copies from before the cutover offsets, which no form of failback restores.
 //   - rollback/unverified: the comparison could not be finished. Its waiver skips the comparison, for an emergency.
 //   - rollback/topic-deleted: the source has deleted one of the plan's topics, which then gets no offsets.
 //
@@ -273,8 +275,8 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goal
 		out.Untouched = collect.NonNil(r.untouched)
 		return out, nil
 	}
-	rows, findings := reverseOffsets(plan, r.seen, o.Acceptances)
 	account.ask(ctx)
+	rows, findings := reverseOffsets(plan, r.seen, account.Record, o.Acceptances)
 	if err := account.blocked(ctx, append(findings, account.findings(ctx)...)); err != nil {
 		return nil, inOperation(engine.Rollback, fmt.Errorf("the connector is STOPPED: %w", err))
 	}
@@ -285,7 +287,7 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goal
 	out.Boundary = &FailbackOffsets{
 		APIVersion: offsetmap.APIVersion, Kind: BoundaryKind, CreatedAt: offsetmap.At(m.now()),
 		Plan: plan.Digest, SourceID: plan.Body.Source.ID, Connector: plan.Body.Connector.Name, Partitions: rows,
-		Delivered: m.readDelivered(ctx, plan, rows, r.seen, o.Tail),
+		Delivered: m.readDelivered(ctx, plan, rows, r.seen, account.Record, o.Tail),
 	}
 	recorded := m.readJournal(context.WithoutCancel(ctx))
 	if recorded.Err != nil {
@@ -317,7 +319,7 @@ func unchangedTargetEnds(plan *offsetmap.Plan, seen engine.Observed) []journal.P
 }
 
 // reverseOffsets computes C' from offsets that are stable.
-func reverseOffsets(plan *offsetmap.Plan, seen engine.Observed, waivers []offsetmap.Acceptance) ([]offsetmap.Reverse, []offsetmap.Finding) {
+func reverseOffsets(plan *offsetmap.Plan, seen engine.Observed, r statetopic.Record, waivers []offsetmap.Acceptance) ([]offsetmap.Reverse, []offsetmap.Finding) {
 	past := valueOf(seen.History)
 	stored := valueOf(seen.Stored)
 	measured := valueOf(seen.Measured)
@@ -325,29 +327,36 @@ func reverseOffsets(plan *offsetmap.Plan, seen engine.Observed, waivers []offset
 	for tp, m := range measured {
 		selected[tp.Topic] = cmp.Or(past.TopicIDs[tp.Topic], m.TopicID)
 	}
+	_, ends := copyStarts(plan, seen, r)
 	return plan.Reverse(offsetmap.Return{
-		Stored: stored.Offsets, Measured: measured, Selected: selected, Ends: startEnds(plan, seen), CameTo: past.Progress,
+		Stored: stored.Offsets, Measured: measured, Selected: selected, Ends: ends, CameTo: past.Progress,
 		Overtaken: past.StartConflict, Unrecorded: past.StartEnds == nil, Acceptances: waivers,
 	})
 }
 
 // deletedTopics returns a finding for each topic that only a waiver leaves out of the rollback.
 func deletedTopics(plan *offsetmap.Plan, seen engine.Observed, waivers []offsetmap.Acceptance) []offsetmap.Finding {
-	_, findings := reverseOffsets(plan, seen, waivers)
+	_, findings := reverseOffsets(plan, seen, statetopic.Record{}, waivers)
 	return collect.Without(findings, func(f offsetmap.Finding) bool { return !isTopicDeleted(f) })
 }
 
-// startEnds returns the target end offsets before the first resume. If another process
-// resumed the connector, it returns those at planning.
-func startEnds(plan *offsetmap.Plan, seen engine.Observed) history.Ends {
-	if past := valueOf(seen.History); past.StartEnds != nil {
-		return past.StartEnds
-	}
-	ends := make(history.Ends, len(plan.Body.Rows))
+// copyStarts returns the source and target offsets at which the copy of each planned partition has begun. If another
+// process resumed the connector, the target's are those at planning. The record, which may be empty, has the starts that
+// a repair has moved, because the target was recreated or truncated.
+func copyStarts(plan *offsetmap.Plan, seen engine.Observed, r statetopic.Record) (source, target history.Ends) {
+	recorded := valueOf(seen.History).StartEnds
+	source, target = history.Ends{}, history.Ends{}
 	for _, row := range plan.Body.Rows {
-		ends[row.TopicPartition] = row.TargetEnd
+		tp := row.TopicPartition
+		source[tp], target[tp] = row.Next, recorded[tp]
+		switch began := r.Topics[row.Topic].Repaired[row.Partition].Began; {
+		case began != nil && r.Origin == plan.Digest:
+			source[tp], target[tp] = service.Next(began.Source), service.Next(began.Target)
+		case recorded == nil:
+			target[tp] = row.TargetEnd
+		}
 	}
-	return ends
+	return source, target
 }
 
 // progressOf returns the progress of each partition from the offsets of a stopped connector.

@@ -46,8 +46,16 @@ func (m *Migration) newAccountant(ctx context.Context, plan *offsetmap.Plan, wai
 
 var errComparisonWaived = errors.New("a waiver has skipped the comparison of the unverified records")
 
-// ask compares what is unverified, unless a waiver skips that. It does nothing for a connector that never ran for the plan.
+// ask compares what is unverified, unless a waiver skips that.
 func (a *accountant) ask(ctx context.Context) {
+	a.read(ctx, slices.ContainsFunc(offsetmap.Accept([]offsetmap.Finding{a.unverified()}, a.waivers), func(f offsetmap.Finding) bool { return f.Accepted != nil }))
+}
+
+// recall reads what is known without a comparison.
+func (a *accountant) recall(ctx context.Context) { a.read(ctx, true) }
+
+// read does nothing for a connector that never ran for the plan.
+func (a *accountant) read(ctx context.Context, skipsComparison bool) {
 	m := a.m
 	past := m.readJournal(ctx)
 	h := past.Plan(a.plan.Digest)
@@ -59,8 +67,7 @@ func (a *accountant) ask(ctx context.Context) {
 	}
 	a.judge.Cutover = m.cutoverOf(a.plan, past)
 	var err error
-	isWaived := slices.ContainsFunc(offsetmap.Accept([]offsetmap.Finding{a.unverified()}, a.waivers), func(f offsetmap.Finding) bool { return f.Accepted != nil })
-	if isWaived {
+	if skipsComparison {
 		brief, cancel := context.WithTimeout(ctx, stateTimeout)
 		defer cancel()
 		a.Account, err = verify.KnownAccount(brief, a.judge)
@@ -74,7 +81,7 @@ func (a *accountant) ask(ctx context.Context) {
 		return a.isAdded(tp.Topic) && a.Record.Topics[tp.Topic].Removed
 	})
 	a.Unverified = cmp.Or(err, a.Unverified)
-	if isWaived {
+	if skipsComparison {
 		a.Unverified = errComparisonWaived
 	}
 }
@@ -109,7 +116,22 @@ func (a *accountant) findings(ctx context.Context) (found []offsetmap.Finding) {
 	if a.Unverified != nil {
 		found = append(found, a.unverified())
 	}
-	return offsetmap.Accept(found, a.waivers)
+	return offsetmap.Accept(append(found, a.lostBeforeCutover()...), a.waivers)
+}
+
+// lostBeforeCutover returns a finding for each topic whose target lacks records that not even the old savepoint copies again.
+func (a *accountant) lostBeforeCutover() (found []offsetmap.Finding) {
+	lost := map[string]int64{}
+	for _, row := range a.plan.Body.Rows {
+		lost[row.Topic] += a.LostBefore(row.TopicPartition, service.ValueOf(row.Next))
+	}
+	for topic, n := range collect.InOrder(lost) {
+		if n > 0 {
+			found = append(found, waivable(checkid.RollbackLostBeforeCutover, topic,
+				"the target has lost the copies of up to %s before the cutover offsets, and the restored job does not read those again", english.Count(n, "offset")))
+		}
+	}
+	return found
 }
 
 // blocked is [preflight.Blocked], with the next step after a failed proof or a lost topic.
@@ -131,8 +153,10 @@ func (a *accountant) blocked(ctx context.Context, found []offsetmap.Finding) err
 		return hint.Next(err, "{run:status}, and keep the connector, because the job's offsets are for a topic that no longer exists")
 	case blocks(checkid.RollbackTopicDeleted) && h.RolledBack:
 		return hint.Next(err, "{again}, with the waiver; or {run:update --dry-run --cancel-rollback}, to keep the connector")
-	case !blocks(checkid.RollbackProofFailed):
+	case !blocks(checkid.RollbackProofFailed) && !blocks(checkid.RollbackLostBeforeCutover):
 		return err
+	case !a.isRepairable(ctx) && !blocks(checkid.RollbackProofFailed):
+		return hint.Next(err, "{again}, with the waiver: no repair covers a topic that the connector no longer copies")
 	case !a.isRepairable(ctx):
 		return hint.Next(err, "{run:rollback --choices}, to see what the old savepoint would duplicate: no repair covers a topic that the connector no longer copies")
 	case h.RolledBack:

@@ -10,7 +10,9 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/judge"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/steps/engine"
 	"github.com/flinkmm2/flinkmm2/internal/steps/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -74,6 +76,7 @@ type FormChoice struct {
 	Certain bool `json:"certain"`
 	// Lost counts the offsets that the job would not read, because they have expired or the
 	// log was truncated below C. The target has those before M + 1. At the rollback offsets, it also counts the missing records.
+	// For the old savepoint, it also counts the offsets before C whose copies the target has lost.
 	Lost int64 `json:"lost"`
 }
 
@@ -114,19 +117,19 @@ func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 	account, done := m.newAccountant(ctx, plan, nil)
 	defer done()
 	account.ask(ctx)
-	rows, findings := reverseOffsets(plan, seen, nil)
+	rows, findings := reverseOffsets(plan, seen, account.Record, nil)
 	neverCompared := account.neverCompared(ctx)
 	out.Findings = collect.NonNil(slices.Concat(findings, account.findings(ctx), account.unknownLoss(neverCompared), account.leftBehind()))
 	out.Repairable = account.isRepairable(ctx) && !slices.ContainsFunc(findings, isLostForGood)
 	slices.SortStableFunc(out.Findings, offsetmap.Finding.Compare)
 	if rows == nil { // the counts help to decide whether to waive the findings
-		rows, _ = reverseOffsets(plan, seen, waiversOf(findings))
+		rows, _ = reverseOffsets(plan, seen, account.Record, waiversOf(findings))
 	}
 	out.Unverified = cmp.Or(account.doubt(rows), neverCompared)
 	if rows != nil {
 		tail := account.delivered(rows)
 		if c.IsIdle() {
-			tail = m.readDelivered(ctx, plan, rows, seen, o.Tail)
+			tail = m.readDelivered(ctx, plan, rows, seen, account.Record, o.Tail)
 		}
 		out.Partitions, err = m.countChoices(ctx, plan, rows, tail, measured, o)
 		if err != nil {
@@ -141,7 +144,7 @@ func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 			}
 		}
 	}
-	out.Forms = formChoices(plan, out, measured, past.Failbacks(plan.Digest, history.Destination{}))
+	out.Forms = formChoices(plan, out, measured, account.Account, past.Failbacks(plan.Digest, history.Destination{}))
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -195,7 +198,7 @@ func (m *Migration) countChoices(
 }
 
 // formChoices computes whether each failback mode is possible, and its cost.
-func formChoices(plan *offsetmap.Plan, found *RollbackChoices, measured measuredByPartition, earlier history.Failbacks) []FormChoice {
+func formChoices(plan *offsetmap.Plan, found *RollbackChoices, measured measuredByPartition, account verify.Account, earlier history.Failbacks) []FormChoice {
 	partitions := found.Partitions
 	// All modes but the old savepoint resume at the rollback offsets, and so have the same cost.
 	atRollbackOffsets, old := FormChoice{Certain: true}, FormChoice{Certain: true}
@@ -211,7 +214,7 @@ func formChoices(plan *offsetmap.Plan, found *RollbackChoices, measured measured
 	}
 	for _, row := range plan.Body.Rows {
 		expired, truncated, _ := countUnreadable(row, measured[row.TopicPartition].Range)
-		old.Lost += expired + truncated
+		old.Lost += expired + truncated + account.LostBefore(row.TopicPartition, service.ValueOf(row.Next))
 	}
 	topics := distinct(partitions, func(p PartitionChoice) string { return p.Topic })
 	var out []FormChoice

@@ -233,7 +233,7 @@ func TestTheRemedyOfALaterStepSaysHowToWaive(t *testing.T) {
 			scope = "for <SCOPE>, the form that the finding names"
 		case "rollback/not-fenced", "rollback/overtaken", "rollback/proof-failed", "rollback/start-unrecorded", "rollback/unverified":
 			scope = "for <CONNECTOR>"
-		case "earlier/offsets-changed", "rollback/topic-deleted":
+		case "earlier/offsets-changed", "rollback/lost-before-cutover", "rollback/topic-deleted":
 			scope = "for <TOPIC>"
 		case "earlier/journal-missing", "rollback/operator", "connector/no-files", "connector/records-lost", "connector/topic-removed":
 			scope = "for <SCOPE>"
@@ -354,6 +354,7 @@ var reportedElsewhere = map[string]testedBy{
 	"rollback/group-unknown":          {contradicted, committed},
 	"rollback/not-done":               {rollbackTest, rollbackTest},
 	"rollback/operator":               {"migration.TestRollbackRefusesWhileStrimziMayResumeTheConnector", committed},
+	"rollback/lost-before-cutover":    {"internal/testing/life.TestRollback_NeedsAWaiverOfWhatTheOldSavepointDoesNotCopyAgain", rollbackTest},
 	"rollback/not-fenced":             {"workspace.TestRollback_NeedsAWaiverIfItCannotFence", "workspace.TestRollback_FencesTheTaskOfAFrozenWorker"},
 	"rollback/not-settled":            {"migration.TestACommitBetweenTwoSamplesIsDetected", committed},
 	"rollback/nothing-started":        {rollbackTest, rollbackTest},

@@ -332,14 +332,18 @@ func (a *app) choices(ctx context.Context, s *session.Session, plan *offsetmap.P
 	}
 	return a.printValue(found, func(w io.Writer) {
 		choicesTable(w, plan, found)
-		hasGap := slices.ContainsFunc(found.Findings, func(f offsetmap.Finding) bool { return f.Check == checkid.RollbackProofFailed })
+		has := func(check string) bool {
+			return slices.ContainsFunc(found.Findings, func(f offsetmap.Finding) bool { return f.Check == check })
+		}
 		allows := func(form journal.FailbackMode) bool {
 			return slices.ContainsFunc(found.Forms, func(f migration.FormChoice) bool { return f.Form == form && f.Possible })
 		}
 		switch {
+		case found.Repairable && has(checkid.RollbackLostBeforeCutover):
+			fmt.Fprintf(w, "\nevery form would skip a gap, so first repair it:\n    %s\n", a.command("update", "--dry-run", "--repair"))
 		case found.Repairable:
 			fmt.Fprintf(w, "\nthe rollback offsets would skip a gap, so use the old savepoint, or first repair the gap:\n    %s\n", a.command("update", "--dry-run", "--repair"))
-		case hasGap && allows(journal.FormOldSavepoint):
+		case has(checkid.RollbackProofFailed) && allows(journal.FormOldSavepoint):
 			fmt.Fprintf(w, "\nthe rollback offsets would skip a gap that no repair covers, so use the old savepoint:\n    %s\n",
 				a.methodCommand(plan, "--form", string(journal.FormOldSavepoint)))
 		case allows(journal.FormSavepoint):

@@ -234,6 +234,7 @@ const (
 	RollbackGroupExpiring        = "rollback/group-expiring"
 	RollbackGroupMoved           = "rollback/group-moved"
 	RollbackGroupUnknown         = "rollback/group-unknown"
+	RollbackLostBeforeCutover    = "rollback/lost-before-cutover"
 	RollbackNotDone              = "rollback/not-done"
 	RollbackNotFenced            = "rollback/not-fenced"
 	RollbackNotSettled           = "rollback/not-settled"

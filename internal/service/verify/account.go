@@ -8,6 +8,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/hint/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/text/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -24,6 +25,23 @@ type Account struct {
 	Verified map[offsetmap.TopicPartition]int64
 	// Unverified says why there may be other faults.
 	Unverified error
+
+	topics map[string]*service.Topic
+}
+
+// LostBefore counts the offsets before a source offset whose copies the target has lost. It includes the copies
+// that the connector's predecessor has made.
+func (a Account) LostBefore(tp offsetmap.TopicPartition, offset int64) int64 {
+	t := a.topics[tp.Topic]
+	switch {
+	case t == nil, t.IsHidden, t.SourceIsGone():
+		return 0
+	case t.TargetWasReplaced():
+		return offset
+	default:
+		l := t.Partition(tp.Partition).Ledger
+		return min(offset, l.Plan(0, offset).Earlier+l.Count(ledger.Missing, 0, offset))
+	}
 }
 
 // KnownAccount returns the account of the earlier comparisons, including the topics that were removed from the connector.
@@ -84,7 +102,9 @@ func UpToOffsets(ctx context.Context, before *service.Snapshot, topics []*servic
 // accountOf returns the account of the topics, from their saved progress.
 func accountOf(s *service.Snapshot, topics []*service.Topic) Account {
 	a := Account{Record: s.Record, Faults: map[offsetmap.TopicPartition]statetopic.Fault{}, Verified: map[offsetmap.TopicPartition]int64{}}
+	a.topics = map[string]*service.Topic{}
 	for _, t := range topics {
+		a.topics[t.Name] = t
 		if detail := t.Replacement(); detail != "" {
 			a.Faults[t.SourceOf(0)] = statetopic.Fault{Detail: detail}
 			continue

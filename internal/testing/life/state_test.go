@@ -158,9 +158,7 @@ func TestStatus_KnowsARecreatedTargetFromTheJournal(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			afterCutover(t, func(l *life) {
-				l.noteRecreated("orders")
-				l.must(l.target.DeleteTopic("orders"))
-				l.must(l.target.CreateTopic("orders", l.width("orders"), nil))
+				l.recreateTarget()
 				l.write("orders", 20) // the new log is longer than the old one was at the start
 				l.pass()
 				c.repair(l)
@@ -174,12 +172,16 @@ func TestStatus_KnowsARecreatedTargetFromTheJournal(t *testing.T) {
 	}
 }
 
-// repairRecreatedTarget repairs a recreated target whose first records are copies of later ones. It returns their number in orders-0.
-func (l *life) repairRecreatedTarget() int64 {
-	l.stopByHand() // a running task would fail
+func (l *life) recreateTarget() {
 	l.noteRecreated("orders")
 	l.must(l.target.DeleteTopic("orders"))
 	l.must(l.target.CreateTopic("orders", l.width("orders"), nil))
+}
+
+// repairRecreatedTarget repairs a recreated target whose first records are copies of later ones. It returns their number in orders-0.
+func (l *life) repairRecreatedTarget() int64 {
+	l.stopByHand() // a running task would fail
+	l.recreateTarget()
 	l.resumeByHand()
 	l.writeCommitted(1)
 	copies := l.target.PartitionInfo("orders", 0).HighWatermark

@@ -1,0 +1,89 @@
+package life
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/workspace"
+)
+
+// This file holds rollbacks after the target has lost the old job's copies.
+
+func TestRollback_NeedsAWaiverOfWhatTheOldSavepointDoesNotCopyAgain(t *testing.T) {
+	const check = "rollback/lost-before-cutover"
+	for name, c := range map[string]struct {
+		lose      func(*life)
+		isStopped bool
+	}{
+		"recreated":                  {lose: (*life).recreateTarget},
+		"recreated in the rollback":  {lose: (*life).recreateTarget, isStopped: true},
+		"truncated before the start": {lose: func(l *life) { l.truncate(l.target, firstOrders, 0); l.compareRecords() }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withoutOracle(t, func(l *life) {
+				l.compareRecords()
+				if c.isStopped {
+					l.must(l.rollBack(workspace.RollbackOptions{}, &process{}))
+				}
+				c.lose(l)
+				forms := l.rollbackChoices().Forms
+				if old := forms[slices.IndexFunc(forms, func(f migration.FormChoice) bool { return f.Form == journal.FormOldSavepoint })]; old.Lost == 0 {
+					t.Errorf("got %+v, want a loss", old)
+				}
+
+				o := workspace.RollbackOptions{Form: journal.FormOldSavepoint, FlinkStopped: offsetmap.Attest(offsetmap.StoppedWithSavepoint, "li", "it has finished")}
+				err := l.rollBack(o, &process{})
+				if !strings.Contains(fmt.Sprint(err), check+" orders") || !slices.Contains(hint.Go.Advice(err).Command, "--repair") {
+					t.Fatalf("got %v, want a refusal that advises a repair", err)
+				}
+				if !c.isStopped && !l.live().isRunning {
+					t.Error("the refused rollback has stopped the connector")
+				}
+
+				l.must(l.run(&process{}, func(_ context.Context, w *workspace.Workspace) error {
+					return w.Waive(offsetmap.Acceptance{Check: check, Scope: "orders", By: "li", Reason: "the consumers have read them"})
+				}))
+				l.must(l.rollBack(o, &process{}))
+			})
+		})
+	}
+}
+
+func TestRollback_AcceptsARepairedTargetThatIsShorterThanAtTheCutover(t *testing.T) {
+	for name, repair := range repairsOfARecreatedTarget {
+		t.Run(name, func(t *testing.T) {
+			afterCutover(t, func(l *life) {
+				atCutover := l.target.PartitionInfo("orders", 0).HighWatermark
+				l.writeCommitted(1)
+				l.compareRecords()
+				l.expire(firstOrders, l.endOf(firstOrders).Offset)
+				repair(l)
+				if end := l.target.PartitionInfo("orders", 0).HighWatermark; end >= atCutover {
+					t.Fatalf("the new target ends at %d, want less than %d", end, atCutover)
+				}
+				if found := l.rollbackChoices().Findings; offsetmap.Blocked(found) != nil {
+					t.Errorf("got %v, want no blocking finding", found)
+				}
+				l.must(l.rollBack(workspace.RollbackOptions{}, &process{}))
+				if l.finishRollback(); !l.returned {
+					t.Error("the offsets were not given to the old job")
+				}
+			})
+		})
+	}
+}
+
+func (l *life) rollbackChoices() (choices *migration.RollbackChoices) {
+	l.must(l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) (err error) {
+		choices, err = w.RollbackChoices(ctx)
+		return err
+	}))
+	return choices
+}
