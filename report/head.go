@@ -79,7 +79,8 @@ func (d *Document) verdict() string {
 }
 
 // addStatus corrects the verdict and the summary by the connector's present state, which may be nil.
-func (d *Document) addStatus(s *migration.Status) {
+// hasNewTarget says that a repair has filled a recreated target, which no proof of the plan covers.
+func (d *Document) addStatus(s *migration.Status, hasNewTarget bool) {
 	if s == nil || d.Stage != Started && s.Topics == nil {
 		return
 	}
@@ -97,7 +98,8 @@ func (d *Document) addStatus(s *migration.Status) {
 	case s.Err() == nil && toneOf(d.Verdict) != good && toneOf(d.Verdict) != bad:
 		return
 	}
-	if verdict != d.Verdict || s.Err() != nil && verdict == "not-proven" || s.Lost > 0 { // an earlier proof knows no loss that a repair has waived
+	isOutdated := hasNewTarget || s.Lost > 0 // an earlier proof knows no loss that a repair has waived
+	if verdict != d.Verdict || s.Err() != nil && verdict == "not-proven" || isOutdated {
 		d.Verdict = verdict
 		d.Summary = fmt.Sprintf("The stage at %s is %s: %s. That replaces the result of any earlier proof in this report.",
 			s.At, tables.PlainStage(s.Stage), clean(strings.Join(s.Why, "; ")))

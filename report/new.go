@@ -100,7 +100,7 @@ func New(s Sources) (*Document, error) {
 	d.Totals = totalsOf(d)
 	d.Proof, d.Acceptance = proofOf(s.Proof, planned), acceptanceOf(s.Acceptance)
 	d.Verdict, d.Summary = d.verdict(), d.summary()
-	d.addStatus(s.Status)
+	d.addStatus(s.Status, len(history.Of(s.Journal, b.Connector.Name).Plan(s.Plan.Digest).NewStarts) > 0)
 	if _, _, why := tables.CopiedTwice(d.Forecast); why != "" && d.Stage == Started {
 		d.Summary += " " + why
 	}

@@ -90,7 +90,11 @@ func (a *audit) proofPoint() {
 			a.addEvidence("before the rollback, %s", d.Detail)
 		}
 	}
-	recorded := history.Of(a.entries, p.Connector).Plan(p.Plan).Proofs
+	past := history.Of(a.entries, p.Connector).Plan(p.Plan)
+	if len(past.NewStarts) > 0 && a.rollback == nil {
+		a.addUnknown("the target of %s was recreated and repaired, and no proof of the plan covers the new copy", english.Few(collect.SortedKeys(past.NewStarts)))
+	}
+	recorded := past.Proofs
 	if e := recorded.Acknowledged; e != nil {
 		a.addEvidence("at %s %s acknowledged %s", e.At, e.Approved, e.Detail)
 	}

@@ -300,6 +300,25 @@ func TestReport_NamesTheLossThatARepairHasWaived(t *testing.T) {
 	})
 }
 
+func TestEvidence_DoesNotRelyOnTheProofOfADeletedTarget(t *testing.T) {
+	afterCutover(t, func(l *life) {
+		l.repairRecreatedTarget()
+		l.must(l.run(&process{}, func(_ context.Context, w *workspace.Workspace) error {
+			d, err := w.Report("")
+			l.must(err)
+			if !strings.Contains(d.Summary, "replaces the result of any earlier proof") {
+				t.Errorf("got %q, want the present state", d.Summary)
+			}
+			bundle, err := w.Evidence("")
+			l.must(err)
+			if audit, _ := bundle.Audit(); !strings.Contains(fmt.Sprint(audit), "target of orders was recreated") {
+				t.Errorf("got %+v, want an open point about the proof", audit)
+			}
+			return nil
+		}))
+	})
+}
+
 func TestWatch_DoesNotTakeARepairAfterAnAdoptionForARecreatedTopic(t *testing.T) {
 	withoutOracle(t, func(l *life) {
 		l.loseStateTopic()
