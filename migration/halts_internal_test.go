@@ -41,7 +41,7 @@ var neverHalt = map[string]string{
 // blockingInArea counts the blocking checks of each area that is decided as a whole.
 var blockingInArea = map[string]int{
 	"attest": 10, "config": 38, "confirm": 7, "journal": 6, "offsets": 9, "plan": 10,
-	"continue": 6, "driver": 3, "earlier": 7, "engine": 1, "predecessor": 5, "restore": 3, "rollback": 28, "start": 1, "widen": 2,
+	"continue": 6, "driver": 3, "earlier": 7, "engine": 1, "predecessor": 5, "restore": 3, "rollback": 29, "start": 1, "widen": 2,
 }
 
 func TestEveryBlockingCheckIsDecided(t *testing.T) {

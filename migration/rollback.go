@@ -95,7 +95,7 @@ type RolledBack struct {
 //     and so does a later proof that finds every record of the same range. With a plan from a savepoint,
 //     it blocks before the connector is stopped.
 //     Waive it for [journal.FormOldSavepoint], which copies those records again.
-//   - rollback/lost-before-cutover: the target has lost copies from before the cutover offsets, which no form of failback restores.
+//   - rollback/lost-before-cutover: the target lacks copies from before the cutover offsets, which no form of failback restores.
 //   - rollback/unverified: the comparison could not be finished. Its waiver skips the comparison, for an emergency.
 //   - rollback/topic-deleted: the source has deleted one of the plan's topics, which then gets no offsets.
 //
@@ -327,8 +327,15 @@ func reverseOffsets(plan *offsetmap.Plan, seen engine.Observed, r statetopic.Rec
 	for tp, m := range measured {
 		selected[tp.Topic] = cmp.Or(past.TopicIDs[tp.Topic], m.TopicID)
 	}
-	_, ends := copyStarts(plan, seen, r)
-	return plan.Reverse(offsetmap.Return{
+	starts, ends := copyStarts(plan, seen, r)
+	moved := *plan
+	moved.Body.Rows = slices.Clone(plan.Body.Rows)
+	for i, row := range moved.Body.Rows { // an offset that a repair has written needs no copies on the target
+		if start := starts[row.TopicPartition]; start.Compare(row.Next) > 0 && start == stored.Offsets[row.TopicPartition].Next() {
+			moved.Body.Rows[i].Write, _ = start.Write()
+		}
+	}
+	return moved.Reverse(offsetmap.Return{
 		Stored: stored.Offsets, Measured: measured, Selected: selected, Ends: ends, CameTo: past.Progress,
 		Overtaken: past.StartConflict, Unrecorded: past.StartEnds == nil, Acceptances: waivers,
 	})

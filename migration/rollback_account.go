@@ -119,17 +119,24 @@ func (a *accountant) findings(ctx context.Context) (found []offsetmap.Finding) {
 	return offsetmap.Accept(append(found, a.lostBeforeCutover()...), a.waivers)
 }
 
-// lostBeforeCutover returns a finding for each topic whose target lacks records that not even the old savepoint copies again.
-func (a *accountant) lostBeforeCutover() (found []offsetmap.Finding) {
-	lost := map[string]int64{}
+// missingBeforeCutover counts, by topic, the offsets before the cutover offsets whose copies the target lacks. Not even the
+// old savepoint copies those again. It also reports whether a repair can copy some of them.
+func (a *accountant) missingBeforeCutover() (byTopic map[string]int64, isRepairable bool) {
+	byTopic = map[string]int64{}
 	for _, row := range a.plan.Body.Rows {
-		lost[row.Topic] += a.LostBefore(row.TopicPartition, service.ValueOf(row.Next))
-	}
-	for topic, n := range collect.InOrder(lost) {
-		if n > 0 {
-			found = append(found, waivable(checkid.RollbackLostBeforeCutover, topic,
-				"the target has lost the copies of up to %s before the cutover offsets, and the restored job does not read those again", english.Count(n, "offset")))
+		if n, repairable := a.MissingBefore(row.TopicPartition, service.ValueOf(row.Next)); n > 0 {
+			byTopic[row.Topic] += n
+			isRepairable = isRepairable || repairable
 		}
+	}
+	return byTopic, isRepairable
+}
+
+func (a *accountant) lostBeforeCutover() (found []offsetmap.Finding) {
+	missing, _ := a.missingBeforeCutover()
+	for topic, n := range collect.InOrder(missing) {
+		found = append(found, waivable(checkid.RollbackLostBeforeCutover, topic,
+			"the target lacks the copies of up to %s before the cutover offsets, and the old job does not read those again", english.Count(n, "offset")))
 	}
 	return found
 }
@@ -144,6 +151,8 @@ func (a *accountant) blocked(ctx context.Context, found []offsetmap.Finding) err
 		return slices.ContainsFunc(found, func(f offsetmap.Finding) bool { return f.Check == check && isBlocking(f) })
 	}
 	isImpossible := losesPlannedTopic(a.plan, found)
+	_, repairsEarlier := a.missingBeforeCutover()
+	needsRepair := blocks(checkid.RollbackProofFailed) || blocks(checkid.RollbackLostBeforeCutover) && repairsEarlier
 	switch h := a.m.readJournal(ctx).Plan(a.plan.Digest); {
 	case h.ReturnedToFlink: // the connector must not run again
 		return err
@@ -153,10 +162,12 @@ func (a *accountant) blocked(ctx context.Context, found []offsetmap.Finding) err
 		return hint.Next(err, "{run:status}, and keep the connector, because the job's offsets are for a topic that no longer exists")
 	case blocks(checkid.RollbackTopicDeleted) && h.RolledBack:
 		return hint.Next(err, "{again}, with the waiver; or {run:update --dry-run --cancel-rollback}, to keep the connector")
-	case !blocks(checkid.RollbackProofFailed) && !blocks(checkid.RollbackLostBeforeCutover):
+	case !needsRepair:
 		return err
-	case !a.isRepairable(ctx) && !blocks(checkid.RollbackProofFailed):
-		return hint.Next(err, "{again}, with the waiver: no repair covers a topic that the connector no longer copies")
+	case a.failure(ctx) == "" && h.RolledBack:
+		return hint.Next(err, "{run:update --dry-run --cancel-rollback}, to start the stopped connector, whose repair has not copied every record yet")
+	case a.failure(ctx) == "":
+		return hint.Next(err, "{run:watch}, until the repair has copied every record; then roll back again")
 	case !a.isRepairable(ctx):
 		return hint.Next(err, "{run:rollback --choices}, to see what the old savepoint would duplicate: no repair covers a topic that the connector no longer copies")
 	case h.RolledBack:

@@ -10,9 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
-	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/judge"
-	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/steps/engine"
 	"github.com/flinkmm2/flinkmm2/internal/steps/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -76,7 +74,7 @@ type FormChoice struct {
 	Certain bool `json:"certain"`
 	// Lost counts the offsets that the job would not read, because they have expired or the
 	// log was truncated below C. The target has those before M + 1. At the rollback offsets, it also counts the missing records.
-	// For the old savepoint, it also counts the offsets before C whose copies the target has lost.
+	// For every form, it includes the offsets before C whose copies the target lacks.
 	Lost int64 `json:"lost"`
 }
 
@@ -144,7 +142,13 @@ func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 			}
 		}
 	}
-	out.Forms = formChoices(plan, out, measured, account.Account, past.Failbacks(plan.Digest, history.Destination{}))
+	out.Forms = formChoices(plan, out, measured, past.Failbacks(plan.Digest, history.Destination{}))
+	missing, _ := account.missingBeforeCutover()
+	for _, n := range missing {
+		for i := range out.Forms {
+			out.Forms[i].Lost += n
+		}
+	}
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -198,7 +202,7 @@ func (m *Migration) countChoices(
 }
 
 // formChoices computes whether each failback mode is possible, and its cost.
-func formChoices(plan *offsetmap.Plan, found *RollbackChoices, measured measuredByPartition, account verify.Account, earlier history.Failbacks) []FormChoice {
+func formChoices(plan *offsetmap.Plan, found *RollbackChoices, measured measuredByPartition, earlier history.Failbacks) []FormChoice {
 	partitions := found.Partitions
 	// All modes but the old savepoint resume at the rollback offsets, and so have the same cost.
 	atRollbackOffsets, old := FormChoice{Certain: true}, FormChoice{Certain: true}
@@ -214,7 +218,7 @@ func formChoices(plan *offsetmap.Plan, found *RollbackChoices, measured measured
 	}
 	for _, row := range plan.Body.Rows {
 		expired, truncated, _ := countUnreadable(row, measured[row.TopicPartition].Range)
-		old.Lost += expired + truncated + account.LostBefore(row.TopicPartition, service.ValueOf(row.Next))
+		old.Lost += expired + truncated
 	}
 	topics := distinct(partitions, func(p PartitionChoice) string { return p.Topic })
 	var out []FormChoice

@@ -200,6 +200,12 @@ func TestRollbackChoices_NamesAddedTopicsAndNoRepairOfRemovedOnes(t *testing.T) 
 	options := rollbackTo("")
 	options.Form = journal.FormOldSavepoint
 	_, err = s.open().Rollback(t.Context(), options)
+	wantText(t, fmt.Sprint(err), "was not stopped", "rollback/lost-before-cutover orders")
+	if next := advice.Of(err).Command; slices.Contains(next, "--repair") {
+		t.Errorf("got the step %q, want no repair", next)
+	}
+	s.must(s.open().Waive(offsetmap.Acceptance{Check: "rollback/lost-before-cutover", Scope: "orders", By: "li", Reason: "it was deleted on purpose"}))
+	_, err = s.open().Rollback(t.Context(), options)
 	s.must(err)
 }
 

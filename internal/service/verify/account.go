@@ -8,7 +8,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/hint/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/service"
-	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/text/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -29,19 +28,21 @@ type Account struct {
 	topics map[string]*service.Topic
 }
 
-// LostBefore counts the offsets before a source offset whose copies the target has lost. It includes the copies
-// that the connector's predecessor has made.
-func (a Account) LostBefore(tp offsetmap.TopicPartition, offset int64) int64 {
+// MissingBefore counts the offsets before a source offset whose copies the target lacks, including those that the
+// connector's predecessor has made. It also reports whether a repair can copy them, or is copying them.
+func (a Account) MissingBefore(tp offsetmap.TopicPartition, offset int64) (n int64, isRepairable bool) {
 	t := a.topics[tp.Topic]
 	switch {
 	case t == nil, t.IsHidden, t.SourceIsGone():
-		return 0
+		return 0, false
 	case t.TargetWasReplaced():
-		return offset
-	default:
-		l := t.Partition(tp.Partition).Ledger
-		return min(offset, l.Plan(0, offset).Earlier+l.Count(ledger.Missing, 0, offset))
+		return offset, offset > 0 && !t.Removed
 	}
+	if began, known := t.Began(tp.Partition); known && began.Source < offset { // a repair copies them again
+		n = max(0, offset-max(began.Source, t.Needed(tp.Partition)))
+	}
+	truncated := t.Partition(tp.Partition).Ledger.Plan(0, offset).Earlier
+	return min(offset, n+truncated), n > 0 && !t.Removed
 }
 
 // KnownAccount returns the account of the earlier comparisons, including the topics that were removed from the connector.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -21,10 +22,18 @@ func TestRollback_NeedsAWaiverOfWhatTheOldSavepointDoesNotCopyAgain(t *testing.T
 	for name, c := range map[string]struct {
 		lose      func(*life)
 		isStopped bool
+		step      string
 	}{
-		"recreated":                  {lose: (*life).recreateTarget},
-		"recreated in the rollback":  {lose: (*life).recreateTarget, isStopped: true},
+		"recreated":                  {lose: (*life).recreateTarget, step: "update --dry-run --repair"},
+		"recreated in the rollback":  {lose: (*life).recreateTarget, isStopped: true, step: "update --dry-run --repair --cancel-rollback"},
 		"truncated before the start": {lose: func(l *life) { l.truncate(l.target, firstOrders, 0); l.compareRecords() }},
+		"the repair is still copying": {step: "watch", lose: func(l *life) {
+			l.stopByHand()
+			l.recreateTarget()
+			l.worker.Inject(connecttest.SilencePartition{Topic: "orders", Partition: 0})
+			l.resumeByHand()
+			_ = l.update(migration.UpdateOptions{Repair: true}, &process{}) // its proof cannot finish
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withoutOracle(t, func(l *life) {
@@ -40,8 +49,8 @@ func TestRollback_NeedsAWaiverOfWhatTheOldSavepointDoesNotCopyAgain(t *testing.T
 
 				o := workspace.RollbackOptions{Form: journal.FormOldSavepoint, FlinkStopped: offsetmap.Attest(offsetmap.StoppedWithSavepoint, "li", "it has finished")}
 				err := l.rollBack(o, &process{})
-				if !strings.Contains(fmt.Sprint(err), check+" orders") || !slices.Contains(hint.Go.Advice(err).Command, "--repair") {
-					t.Fatalf("got %v, want a refusal that advises a repair", err)
+				if !strings.Contains(fmt.Sprint(err), check+" orders") || strings.Join(hint.Go.Advice(err).Command, " ") != c.step {
+					t.Fatalf("got %v with the step %q, want a refusal with %q", err, hint.Go.Advice(err).Command, c.step)
 				}
 				if !c.isStopped && !l.live().isRunning {
 					t.Error("the refused rollback has stopped the connector")
@@ -78,6 +87,22 @@ func TestRollback_AcceptsARepairedTargetThatIsShorterThanAtTheCutover(t *testing
 			})
 		})
 	}
+}
+
+func TestRollback_AcceptsAPartitionInWhichARepairHadNothingToCopy(t *testing.T) {
+	afterCutover(t, func(l *life) {
+		l.writeCommitted(2)
+		l.compareRecords()
+		l.stopByHand()
+		l.expire(firstOrders, l.endOf(firstOrders).Offset)
+		l.recreateTarget()
+		l.resumeByHand()
+		l.must(l.update(migration.UpdateOptions{Repair: true}, &process{}))
+		if end := l.target.PartitionInfo("orders", 0).HighWatermark; end > 0 {
+			t.Fatalf("the new target ends at %d, want no copy", end)
+		}
+		l.must(l.rollBack(workspace.RollbackOptions{}, &process{}))
+	})
 }
 
 func (l *life) rollbackChoices() (choices *migration.RollbackChoices) {
