@@ -152,7 +152,9 @@ func (a *accountant) blocked(ctx context.Context, found []offsetmap.Finding) err
 	}
 	isImpossible := losesPlannedTopic(a.plan, found)
 	_, repairsEarlier := a.missingBeforeCutover()
-	needsRepair := blocks(checkid.RollbackProofFailed) || blocks(checkid.RollbackLostBeforeCutover) && repairsEarlier
+	// A repair of earlier records moves Connect's offset below the plan's, or deletes it.
+	isBeforeCutover := blocks(checkid.RollbackLostBeforeCutover) || blocks(checkid.RollbackOffsetBelowPlan) || blocks(checkid.RollbackOffsetAbsent)
+	needsRepair := blocks(checkid.RollbackProofFailed) || isBeforeCutover && repairsEarlier
 	switch h := a.m.readJournal(ctx).Plan(a.plan.Digest); {
 	case h.ReturnedToFlink: // the connector must not run again
 		return err

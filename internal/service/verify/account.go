@@ -38,8 +38,13 @@ func (a Account) MissingBefore(tp offsetmap.TopicPartition, offset int64) (n int
 	case t.TargetWasReplaced():
 		return offset, offset > 0 && !t.Removed
 	}
-	if began, known := t.Began(tp.Partition); known && began.Source < offset { // a repair copies them again
-		n = max(0, offset-max(began.Source, t.Needed(tp.Partition)))
+	// Earlier records are needed after a truncation of the source, and while a repair fills a recreated target.
+	needed := t.Needed(tp.Partition)
+	if began, known := t.Began(tp.Partition); known && began.Source < offset {
+		needed = max(needed, began.Source)
+	}
+	if needed >= 0 {
+		n = max(0, offset-needed)
 	}
 	truncated := t.Partition(tp.Partition).Ledger.Plan(0, offset).Earlier
 	return min(offset, n+truncated), n > 0 && !t.Removed

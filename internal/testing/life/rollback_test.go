@@ -15,7 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
-// This file holds rollbacks after the target has lost the old job's copies.
+// This file holds rollbacks while the target lacks records from before the cutover offsets.
 
 func TestRollback_NeedsAWaiverOfWhatTheOldSavepointDoesNotCopyAgain(t *testing.T) {
 	const check = "rollback/lost-before-cutover"
@@ -24,15 +24,17 @@ func TestRollback_NeedsAWaiverOfWhatTheOldSavepointDoesNotCopyAgain(t *testing.T
 		isStopped bool
 		step      string
 	}{
-		"recreated":                  {lose: (*life).recreateTarget, step: "update --dry-run --repair"},
-		"recreated in the rollback":  {lose: (*life).recreateTarget, isStopped: true, step: "update --dry-run --repair --cancel-rollback"},
-		"truncated before the start": {lose: func(l *life) { l.truncate(l.target, firstOrders, 0); l.compareRecords() }},
-		"the repair is still copying": {step: "watch", lose: func(l *life) {
+		"recreated":                   {lose: (*life).recreateTarget, step: "update --dry-run --repair"},
+		"recreated in the rollback":   {lose: (*life).recreateTarget, isStopped: true, step: "update --dry-run --repair --cancel-rollback"},
+		"truncated before the start":  {lose: func(l *life) { l.truncate(l.target, firstOrders, 0); l.compareRecords() }},
+		"the repair is still copying": {lose: func(l *life) { l.beginRepairOfRecreatedTarget() }, step: "watch"},
+		"the source was truncated": {step: "update --dry-run --repair", lose: func(l *life) {
+			atCutover := l.endOf(firstOrders).Offset
 			l.stopByHand()
-			l.recreateTarget()
-			l.worker.Inject(connecttest.SilencePartition{Topic: "orders", Partition: 0})
+			l.truncate(l.source, firstOrders, 0)
+			l.write("orders", int(atCutover)+5)
 			l.resumeByHand()
-			_ = l.update(migration.UpdateOptions{Repair: true}, &process{}) // its proof cannot finish
+			l.compareRecords()
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -103,6 +105,36 @@ func TestRollback_AcceptsAPartitionInWhichARepairHadNothingToCopy(t *testing.T) 
 		}
 		l.must(l.rollBack(workspace.RollbackOptions{}, &process{}))
 	})
+}
+
+func TestRollback_AdvisesToFinishARepairThatHasNotReachedTheCutoverOffsets(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		l.compareRecords()
+		silence := l.beginRepairOfRecreatedTarget()
+		l.must(l.run(&process{}, func(_ context.Context, w *workspace.Workspace) error {
+			return w.Waive(offsetmap.Acceptance{Check: "rollback/lost-before-cutover", Scope: "orders", By: "li", Reason: "the consumers have read them"})
+		}))
+		err := l.rollBack(workspace.RollbackOptions{}, &process{})
+		if step := strings.Join(hint.Go.Advice(err).Command, " "); step != "update --dry-run --cancel-rollback" {
+			t.Fatalf("got %v with the step %q, want the step that starts the connector again", err, step)
+		}
+
+		silence.Remove()
+		l.must(l.update(migration.UpdateOptions{CancelRollback: true}, &process{}))
+		l.writeCommitted(1)
+		l.compareRecords()
+		l.must(l.rollBack(workspace.RollbackOptions{}, &process{}))
+	})
+}
+
+// beginRepairOfRecreatedTarget leaves a repair that copies no record of orders-0 until the returned fault is removed.
+func (l *life) beginRepairOfRecreatedTarget() *connecttest.Injected {
+	l.stopByHand()
+	l.recreateTarget()
+	silence := l.worker.Inject(connecttest.SilencePartition{Topic: "orders", Partition: 0})
+	l.resumeByHand()
+	_ = l.update(migration.UpdateOptions{Repair: true}, &process{}) // its proof cannot finish
+	return silence
 }
 
 func (l *life) rollbackChoices() (choices *migration.RollbackChoices) {
