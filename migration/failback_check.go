@@ -87,7 +87,7 @@ func (f *failback) check(ctx context.Context, known []offsetmap.Finding) error {
 	account, done := f.m.newAccountant(ctx, f.plan, f.waivers)
 	defer done()
 	if f.offsets == nil {
-		account.recall(ctx)
+		found = append(found, account.recall(ctx)...)
 		unusable = slices.Concat(expiredSince(f.plan, f.seen), account.lostBeforeCutover())
 	} else {
 		account.ask(ctx)

@@ -32,6 +32,8 @@ type accountant struct {
 	judge   *service.Connector
 
 	verify.Account // the last answer
+	// unread says why the last question got no answer.
+	unread error
 	// hasNoStart says that the journal does not show where a comparison would begin.
 	hasNoStart bool
 	// ofJob selects the topics with which the connector has replaced the job. It is nil if those are not known.
@@ -51,8 +53,13 @@ func (a *accountant) ask(ctx context.Context) {
 	a.read(ctx, slices.ContainsFunc(offsetmap.Accept([]offsetmap.Finding{a.unverified()}, a.waivers), func(f offsetmap.Finding) bool { return f.Accepted != nil }))
 }
 
-// recall reads what is known without a comparison.
-func (a *accountant) recall(ctx context.Context) { a.read(ctx, true) }
+// recall reads what is known without a comparison. If that fails, it returns a warning, so that an emergency rollback can continue.
+func (a *accountant) recall(ctx context.Context) []offsetmap.Finding {
+	if a.read(ctx, true); a.unread == nil {
+		return nil
+	}
+	return a.unknownLoss("the results of earlier comparisons could not be read: " + a.unread.Error())
+}
 
 // read does nothing for a connector that never ran for the plan.
 func (a *accountant) read(ctx context.Context, skipsComparison bool) {
@@ -66,13 +73,12 @@ func (a *accountant) read(ctx context.Context, skipsComparison bool) {
 		return
 	}
 	a.judge.Cutover = m.cutoverOf(a.plan, past)
-	var err error
 	if skipsComparison {
 		brief, cancel := context.WithTimeout(ctx, stateTimeout)
 		defer cancel()
-		a.Account, err = verify.KnownAccount(brief, a.judge)
+		a.Account, a.unread = verify.KnownAccount(brief, a.judge)
 	} else {
-		a.Account, err = m.readAccount(ctx, a.judge)
+		a.Account, a.unread = m.readAccount(ctx, a.judge)
 	}
 	if h.FirstConfig != nil {
 		a.ofJob = selectorOf(a.plan, h.FirstConfig)
@@ -80,7 +86,7 @@ func (a *accountant) read(ctx context.Context, skipsComparison bool) {
 	maps.DeleteFunc(a.Faults, func(tp offsetmap.TopicPartition, _ statetopic.Fault) bool { // the rollback changes nothing for such a topic
 		return a.isAdded(tp.Topic) && a.Record.Topics[tp.Topic].Removed
 	})
-	a.Unverified = cmp.Or(err, a.Unverified)
+	a.Unverified = cmp.Or(a.unread, a.Unverified)
 	if skipsComparison {
 		a.Unverified = errComparisonWaived
 	}
@@ -261,7 +267,8 @@ func (a *accountant) neverCompared(ctx context.Context) string {
 	return strings.Join(reasons, "; ")
 }
 
-// unknownLoss returns the warning for a result of neverCompared. It does not block, because no step would bring those records back.
+// unknownLoss returns a warning that gives a reason why records may be lost, or nothing if there is no reason.
+// It does not block, because no step would bring back the records that neverCompared describes.
 func (a *accountant) unknownLoss(why string) []offsetmap.Finding {
 	if why == "" {
 		return nil

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -124,6 +127,21 @@ func TestRollback_AdvisesToFinishARepairThatHasNotReachedTheCutoverOffsets(t *te
 		l.writeCommitted(1)
 		l.compareRecords()
 		l.must(l.rollBack(workspace.RollbackOptions{}, &process{}))
+	})
+}
+
+func TestRollback_WarnsIfTheOldSavepointCannotBeCheckedForEarlierLosses(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		l.compareRecords()
+		l.must(l.rollBack(workspace.RollbackOptions{}, &process{}))
+		l.target.Fault(kfake.Fault{Topic: stateTopic, Err: kerr.LeaderNotAvailable, Count: -1})
+		l.must(l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
+			done, err := w.Rollback(ctx, workspace.RollbackOptions{Form: journal.FormOldSavepoint, FlinkStopped: offsetmap.Attest(offsetmap.StoppedWithSavepoint, "li", "it has finished")})
+			if err == nil && !slices.ContainsFunc(done.Failback.Findings, func(f offsetmap.Finding) bool { return f.Check == "rollback/unverified" }) {
+				t.Errorf("got %v, want a warning of rollback/unverified", done.Failback.Findings)
+			}
+			return err
+		}))
 	})
 }
 
