@@ -33,7 +33,7 @@ type Account struct {
 func (a Account) MissingBefore(tp offsetmap.TopicPartition, offset int64) (n int64, isRepairable bool) {
 	t := a.topics[tp.Topic]
 	switch {
-	case t == nil, t.IsHidden, t.SourceIsGone():
+	case t == nil, t.SourceIsGone():
 		return 0, false
 	case t.TargetWasReplaced():
 		return offset, offset > 0 && !t.Removed
@@ -46,7 +46,11 @@ func (a Account) MissingBefore(tp offsetmap.TopicPartition, offset int64) (n int
 	if needed >= 0 {
 		n = max(0, offset-needed)
 	}
-	truncated := t.Partition(tp.Partition).Ledger.Plan(0, offset).Earlier
+	l := t.Partition(tp.Partition).Ledger
+	if table := l.Table(); table.First < offset { // the latest records of these keys can be that early
+		n += table.Outdated
+	}
+	truncated := l.Plan(0, offset).Earlier
 	return min(offset, n+truncated), n > 0 && !t.Removed
 }
 
