@@ -195,7 +195,7 @@ func applyNewStarts(r *statetopic.Record, starts map[string]history.NewStart) {
 	for name, start := range starts {
 		t := r.Topics[name]
 		t.Epoch = start.Update
-		t.Start = map[int32]statetopic.Position{}
+		t.Start, t.StartEpochs = map[int32]statetopic.Position{}, nil
 		t.Repaired = map[int32]statetopic.Repaired{}
 		for _, c := range start.Partitions {
 			began := statetopic.Position{Source: max(0, service.ValueOf(c.Offset.Next())), Target: service.ValueOf(c.TargetEnd)}
@@ -310,6 +310,12 @@ func (m *Migration) recordOf(plan *offsetmap.Plan, past *history.View, h *histor
 			t.Ends[row.Partition] = statetopic.Position{Source: max(0, source), Target: target}
 		}
 		add(row.Topic, t)
+	}
+	for name, t := range r.Topics {
+		if h.Start != nil && h.Start.SourceEpochs[name] != nil {
+			t.StartEpochs = service.WithEpochs(t, h.Start.SourceEpochs[name], h.Start.TargetEpochs[t.Target])
+			r.Topics[name] = t
+		}
 	}
 	return r
 }
