@@ -32,8 +32,6 @@ type accountant struct {
 	judge   *service.Connector
 
 	verify.Account // the last answer
-	// unread says why the last question got no answer.
-	unread error
 	// hasNoStart says that the journal does not show where a comparison would begin.
 	hasNoStart bool
 	// ofJob selects the topics with which the connector has replaced the job. It is nil if those are not known.
@@ -55,10 +53,11 @@ func (a *accountant) ask(ctx context.Context) {
 
 // recall reads what is known without a comparison. If that fails, it returns a warning, so that an emergency rollback can continue.
 func (a *accountant) recall(ctx context.Context) []offsetmap.Finding {
-	if a.read(ctx, true); a.unread == nil {
+	a.read(ctx, true)
+	if a.Unverified == nil || errors.Is(a.Unverified, errComparisonWaived) {
 		return nil
 	}
-	return a.unknownLoss("the results of earlier comparisons could not be read: " + a.unread.Error())
+	return a.unknownLoss("the logs could not be checked for a truncation: " + a.Unverified.Error())
 }
 
 // read does nothing for a connector that never ran for the plan.
@@ -73,12 +72,13 @@ func (a *accountant) read(ctx context.Context, skipsComparison bool) {
 		return
 	}
 	a.judge.Cutover = m.cutoverOf(a.plan, past)
+	var err error
 	if skipsComparison {
 		brief, cancel := context.WithTimeout(ctx, stateTimeout)
 		defer cancel()
-		a.Account, a.unread = verify.KnownAccount(brief, a.judge)
+		a.Account, err = verify.KnownAccount(brief, a.judge)
 	} else {
-		a.Account, a.unread = m.readAccount(ctx, a.judge)
+		a.Account, err = m.readAccount(ctx, a.judge)
 	}
 	if h.FirstConfig != nil {
 		a.ofJob = selectorOf(a.plan, h.FirstConfig)
@@ -86,9 +86,9 @@ func (a *accountant) read(ctx context.Context, skipsComparison bool) {
 	maps.DeleteFunc(a.Faults, func(tp offsetmap.TopicPartition, _ statetopic.Fault) bool { // the rollback changes nothing for such a topic
 		return a.isAdded(tp.Topic) && a.Record.Topics[tp.Topic].Removed
 	})
-	a.Unverified = cmp.Or(a.unread, a.Unverified)
+	a.Unverified = cmp.Or(err, a.Unverified)
 	if skipsComparison {
-		a.Unverified = errComparisonWaived
+		a.Unverified = cmp.Or(a.Unverified, errComparisonWaived)
 	}
 }
 
@@ -173,9 +173,9 @@ func (a *accountant) blocked(ctx context.Context, found []offsetmap.Finding) err
 	case !needsRepair:
 		return err
 	case a.failure(ctx) == "" && h.RolledBack:
-		return hint.Next(err, "{run:update --dry-run --cancel-rollback}, to start the stopped connector, whose repair has not copied every record yet")
+		return hint.Next(err, "{run:update --dry-run --cancel-rollback}, to start the stopped connector, which still has to copy records from before the cutover offsets")
 	case a.failure(ctx) == "":
-		return hint.Next(err, "{run:watch}, until the repair has copied every record; then roll back again")
+		return hint.Next(err, "{run:watch}, until it has compared the records before the cutover offsets; then roll back again")
 	case !a.isRepairable(ctx):
 		return hint.Next(err, "{run:rollback --choices}, to see what the old savepoint would duplicate: no repair covers a topic that the connector no longer copies")
 	case h.RolledBack:
@@ -268,7 +268,7 @@ func (a *accountant) neverCompared(ctx context.Context) string {
 }
 
 // unknownLoss returns a warning that gives a reason why records may be lost, or nothing if there is no reason.
-// It does not block, because no step would bring back the records that neverCompared describes.
+// It does not block, because no step brings expired records back, and an emergency rollback must be able to continue.
 func (a *accountant) unknownLoss(why string) []offsetmap.Finding {
 	if why == "" {
 		return nil

@@ -8,6 +8,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/hint/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/lag"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/text/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -26,41 +27,59 @@ type Account struct {
 	Unverified error
 
 	topics map[string]*service.Topic
+	ends   Ends
 }
 
 // MissingBefore counts the offsets before a source offset whose copies the target lacks, including those that the
 // connector's predecessor has made. It also reports whether a repair can copy them, or is copying them.
 func (a Account) MissingBefore(tp offsetmap.TopicPartition, offset int64) (n int64, isRepairable bool) {
 	t := a.topics[tp.Topic]
-	switch {
-	case t == nil, t.SourceIsGone():
+	if t == nil || t.SourceIsGone() {
 		return 0, false
-	case t.TargetWasReplaced():
-		return offset, offset > 0 && !t.Removed
 	}
-	// Earlier records are needed after a truncation of the source, and while a repair fills a recreated target.
+	canRepair := !t.Removed && !t.IsHidden
+	if t.TargetWasReplaced() {
+		return offset, offset > 0 && canRepair
+	}
+	// The target needs records below the offset after a truncation of the source, and while a repair fills a recreated topic.
 	needed := t.Needed(tp.Partition)
 	if began, known := t.Began(tp.Partition); known && began.Source < offset {
 		needed = max(needed, began.Source)
 	}
+	end, _ := a.ends(t, tp.Partition) // no record is missing after the end of a truncated source
+	if end < 0 || end > offset {
+		end = offset
+	}
 	if needed >= 0 {
-		n = max(0, offset-needed)
+		n = max(0, end-needed)
 	}
 	l := t.Partition(tp.Partition).Ledger
-	if table := l.Table(); table.First < offset { // the latest records of these keys can be that early
+	if table := l.Table(); table.First < offset { // some outdated keys have their latest record before the offset
 		n += table.Outdated
 	}
 	truncated := l.Plan(0, offset).Earlier
-	return min(offset, n+truncated), n > 0 && !t.Removed
+	return min(offset, n+truncated), n > 0 && canRepair
 }
 
 // KnownAccount returns the account of the earlier comparisons, including the topics that were removed from the connector.
+// It compares no new records, but checks whether a log was truncated since the last comparison.
 func KnownAccount(ctx context.Context, c *service.Connector) (Account, error) {
 	s, err := c.Read(ctx)
 	if err != nil {
 		return Account{}, err
 	}
-	return accountOf(s, s.AllTopics()), nil
+	topics := s.AllTopics()
+	logs := lag.Read(ctx, c, topics)
+	unchecked := CheckPositions(ctx, s, topics, logs.Ends)
+	if unread := logs.Unread(topics); len(unread) > 0 {
+		unchecked = fmt.Errorf("the source or target end offsets of %s could not be read", english.List(unread, 5))
+	}
+	if i := slices.IndexFunc(topics, func(t *service.Topic) bool { return t.IsHidden }); i >= 0 {
+		unchecked = fmt.Errorf("topic %s or its target could not be described", topics[i].Name)
+	}
+	a := accountOf(s, topics, logs.Ends)
+	a.Unverified = unchecked
+	return a, nil
 }
 
 // AccountFor is like [KnownAccount], but first compares what is unverified, for as long as that makes progress.
@@ -74,7 +93,7 @@ func AccountFor(ctx context.Context, c *service.Connector) (Account, error) {
 	}
 	topics := s.AllTopics()
 	_, s, unverified := UpToOffsets(ctx, s, topics, Options{})
-	a := accountOf(s, topics)
+	a := accountOf(s, topics, lag.Read(ctx, c, topics).Ends)
 	a.Unverified = unverified
 	return a, nil
 }
@@ -110,9 +129,9 @@ func UpToOffsets(ctx context.Context, before *service.Snapshot, topics []*servic
 }
 
 // accountOf returns the account of the topics, from their saved progress.
-func accountOf(s *service.Snapshot, topics []*service.Topic) Account {
+func accountOf(s *service.Snapshot, topics []*service.Topic, ends Ends) Account {
 	a := Account{Record: s.Record, Faults: map[offsetmap.TopicPartition]statetopic.Fault{}, Verified: map[offsetmap.TopicPartition]int64{}}
-	a.topics = map[string]*service.Topic{}
+	a.topics, a.ends = map[string]*service.Topic{}, ends
 	for _, t := range topics {
 		a.topics[t.Name] = t
 		if detail := t.Replacement(); detail != "" {

@@ -31,9 +31,9 @@ func TestMissingBefore_CountsWhatTheLedgerKnows(t *testing.T) {
 			}
 			topic.Progress.Partitions = map[int32]statetopic.PartitionProgress{0: {Ledger: c.ledger}}
 			topic.Start = map[int32]statetopic.Position{0: {Source: cutover}}
-			account := Account{topics: map[string]*service.Topic{"orders": topic}}
+			account := Account{topics: map[string]*service.Topic{"orders": topic}, ends: func(*service.Topic, int32) (_, _ int64) { return -1, -1 }}
 			n, isRepairable := account.MissingBefore(offsetmap.TopicPartition{Topic: "orders"}, cutover)
-			if n != c.want || isRepairable != (c.want > 0) {
+			if n != c.want || isRepairable != (c.want > 0 && !c.isHidden) {
 				t.Errorf("got %d missing offsets (repairable: %t), want %d", n, isRepairable, c.want)
 			}
 		})

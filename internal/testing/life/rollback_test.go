@@ -27,17 +27,17 @@ func TestRollback_NeedsAWaiverOfWhatTheOldSavepointDoesNotCopyAgain(t *testing.T
 		isStopped bool
 		step      string
 	}{
-		"recreated":                   {lose: (*life).recreateTarget, step: "update --dry-run --repair"},
-		"recreated in the rollback":   {lose: (*life).recreateTarget, isStopped: true, step: "update --dry-run --repair --cancel-rollback"},
-		"truncated before the start":  {lose: func(l *life) { l.truncate(l.target, firstOrders, 0); l.compareRecords() }},
-		"the repair is still copying": {lose: func(l *life) { l.beginRepairOfRecreatedTarget() }, step: "watch"},
-		"the source was truncated": {step: "update --dry-run --repair", lose: func(l *life) {
-			atCutover := l.endOf(firstOrders).Offset
-			l.stopByHand()
-			l.truncate(l.source, firstOrders, 0)
-			l.write("orders", int(atCutover)+5)
-			l.resumeByHand()
+		"recreated":                                          {lose: (*life).recreateTarget, step: "update --dry-run --repair"},
+		"recreated in the rollback":                          {lose: (*life).recreateTarget, isStopped: true, step: "update --dry-run --repair --cancel-rollback"},
+		"truncated before the start":                         {lose: func(l *life) { l.truncate(l.target, firstOrders, 0); l.compareRecords() }},
+		"the repair is still copying":                        {lose: func(l *life) { l.beginRepairOfRecreatedTarget() }, step: "watch"},
+		"truncated since the last comparison":                {lose: func(l *life) { l.truncate(l.target, firstOrders, 0) }},
+		"the source was truncated":                           {lose: func(l *life) { l.refillSource(); l.compareRecords() }, step: "update --dry-run --repair"},
+		"the source was truncated since the last comparison": {lose: (*life).refillSource, step: "watch"},
+		"the source was truncated, and the state is lost": {step: "update --dry-run --repair", lose: func(l *life) {
+			l.refillSource()
 			l.compareRecords()
+			l.must(l.target.DeleteTopic(stateTopic))
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -47,24 +47,22 @@ func TestRollback_NeedsAWaiverOfWhatTheOldSavepointDoesNotCopyAgain(t *testing.T
 					l.must(l.rollBack(workspace.RollbackOptions{}, &process{}))
 				}
 				c.lose(l)
-				forms := l.rollbackChoices().Forms
-				if old := forms[slices.IndexFunc(forms, func(f migration.FormChoice) bool { return f.Form == journal.FormOldSavepoint })]; old.Lost == 0 {
-					t.Errorf("got %+v, want a loss", old)
-				}
-
-				o := workspace.RollbackOptions{Form: journal.FormOldSavepoint, FlinkStopped: offsetmap.Attest(offsetmap.StoppedWithSavepoint, "li", "it has finished")}
-				err := l.rollBack(o, &process{})
+				err := l.rollBack(toOldSavepoint, &process{})
 				if !strings.Contains(fmt.Sprint(err), check+" orders") || strings.Join(hint.Go.Advice(err).Command, " ") != c.step {
 					t.Fatalf("got %v with the step %q, want a refusal with %q", err, hint.Go.Advice(err).Command, c.step)
 				}
 				if !c.isStopped && !l.live().isRunning {
 					t.Error("the refused rollback has stopped the connector")
 				}
+				forms := l.rollbackChoices().Forms
+				if old := forms[slices.IndexFunc(forms, func(f migration.FormChoice) bool { return f.Form == journal.FormOldSavepoint })]; old.Lost == 0 {
+					t.Errorf("got %+v, want a loss", old)
+				}
 
 				l.must(l.run(&process{}, func(_ context.Context, w *workspace.Workspace) error {
 					return w.Waive(offsetmap.Acceptance{Check: check, Scope: "orders", By: "li", Reason: "the consumers have read them"})
 				}))
-				l.must(l.rollBack(o, &process{}))
+				l.must(l.rollBack(toOldSavepoint, &process{}))
 			})
 		})
 	}
@@ -136,13 +134,83 @@ func TestRollback_WarnsIfTheOldSavepointCannotBeCheckedForEarlierLosses(t *testi
 		l.must(l.rollBack(workspace.RollbackOptions{}, &process{}))
 		l.target.Fault(kfake.Fault{Topic: stateTopic, Err: kerr.LeaderNotAvailable, Count: -1})
 		l.must(l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
-			done, err := w.Rollback(ctx, workspace.RollbackOptions{Form: journal.FormOldSavepoint, FlinkStopped: offsetmap.Attest(offsetmap.StoppedWithSavepoint, "li", "it has finished")})
+			done, err := w.Rollback(ctx, toOldSavepoint)
 			if err == nil && !slices.ContainsFunc(done.Failback.Findings, func(f offsetmap.Finding) bool { return f.Check == "rollback/unverified" }) {
 				t.Errorf("got %v, want a warning of rollback/unverified", done.Failback.Findings)
 			}
 			return err
 		}))
 	})
+}
+
+func TestRollback_HintsLeadToARepairOfATruncationThatNothingHasCompared(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		l.compareRecords()
+		l.refillSource()
+		wantStep := func(want string) {
+			err := l.rollBack(toOldSavepoint, &process{})
+			if step := strings.Join(hint.Go.Advice(err).Command, " "); step != want {
+				t.Fatalf("got %v with the step %q, want %q", err, step, want)
+			}
+		}
+		wantStep("watch")
+		l.compareRecords()
+		wantStep("update --dry-run --repair")
+		l.must(l.update(migration.UpdateOptions{Repair: true}, &process{}))
+		l.must(l.rollBack(toOldSavepoint, &process{}))
+	})
+}
+
+func TestRepair_FindsATruncationBelowTheCutoverOffsetsAfterLostState(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		l.compareRecords()
+		l.refillSource()
+		l.must(l.target.DeleteTopic(stateTopic))
+		l.compareRecords()
+		u, err := l.tryRepair()
+		l.must(err)
+		if want := l.cutoverOffset() - 2; len(u.Rewinds) != 1 || fmt.Sprint(u.Rewinds[0].Next) != fmt.Sprint(want) {
+			t.Errorf("got %+v, want a rewind to offset %d", u.Rewinds, want)
+		}
+	})
+}
+
+func TestRollback_NeedsOneWaiverIfTheSourceEndsBeforeTheOldSavepoint(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		l.compareRecords()
+		l.truncateAndRewind(firstOrders, l.cutoverOffset()-2)
+		l.writeCommitted(1)
+		l.compareRecords()
+		err := l.rollBack(toOldSavepoint, &process{})
+		if text := fmt.Sprint(err); !strings.Contains(text, "rollback/savepoint-expired") || strings.Contains(text, "rollback/lost-before-cutover") {
+			t.Errorf("got %v, want only rollback/savepoint-expired", err)
+		}
+	})
+}
+
+var toOldSavepoint = workspace.RollbackOptions{
+	Form: journal.FormOldSavepoint, FlinkStopped: offsetmap.Attest(offsetmap.StoppedWithSavepoint, "li", "it has finished"),
+}
+
+// cutoverOffset returns that of orders-0.
+func (l *life) cutoverOffset() (offset int64) {
+	l.must(l.run(&process{}, func(_ context.Context, w *workspace.Workspace) error {
+		plan, err := w.Plan()
+		if err == nil {
+			offset, _ = plan.Body.Rows[0].Next.Value()
+		}
+		return err
+	}))
+	return offset
+}
+
+// refillSource truncates orders-0 just below its cutover offset. New records get the lost offsets, and the connector skips them.
+func (l *life) refillSource() {
+	end := l.endOf(firstOrders).Offset
+	l.stopByHand()
+	l.truncate(l.source, firstOrders, l.cutoverOffset()-2)
+	l.write("orders", int(end)+5)
+	l.resumeByHand()
 }
 
 // beginRepairOfRecreatedTarget leaves a repair that copies no record of orders-0 until the returned fault is removed.
