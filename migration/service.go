@@ -312,7 +312,8 @@ func (m *Migration) recordOf(plan *offsetmap.Plan, past *history.View, h *histor
 		add(row.Topic, t)
 	}
 	for name, t := range r.Topics {
-		if h.Start != nil && h.Start.SourceEpochs[name] != nil {
+		// Without a state topic, nothing would save that an election was checked, so no proof would count after one.
+		if m.hasStateTopic() && h.Start != nil && h.Start.SourceEpochs[name] != nil {
 			t.StartEpochs = service.WithEpochs(t, h.Start.SourceEpochs[name], h.Start.TargetEpochs[t.Target])
 			r.Topics[name] = t
 		}

@@ -232,7 +232,8 @@ func (j *judgement) addVerified() {
 			continue
 		}
 		if v.Orphans > 0 {
-			j.say("the source of %s was truncated, and the target keeps its copies of up to %s", c.Topic, english.Count(v.Orphans, "lost record"))
+			j.say("the source of %s was truncated, or another producer has written to its target: the target has up to %s that the source lacks",
+				c.Topic, english.Count(v.Orphans, "record"))
 		}
 		if v.IsForgotten {
 			forgotten = append(forgotten, c.Topic)
