@@ -48,20 +48,23 @@ var errComparisonWaived = errors.New("a waiver has skipped the comparison of the
 
 // ask compares what is unverified, unless a waiver skips that.
 func (a *accountant) ask(ctx context.Context) {
-	a.read(ctx, slices.ContainsFunc(offsetmap.Accept([]offsetmap.Finding{a.unverified()}, a.waivers), func(f offsetmap.Finding) bool { return f.Accepted != nil }))
+	isWaived := slices.ContainsFunc(offsetmap.Accept([]offsetmap.Finding{a.unverified()}, a.waivers), func(f offsetmap.Finding) bool { return f.Accepted != nil })
+	if a.read(ctx, isWaived) && isWaived {
+		a.Unverified = errComparisonWaived
+	}
 }
 
 // recall reads what is known without a comparison. If that fails, it returns a warning, so that an emergency rollback can continue.
 func (a *accountant) recall(ctx context.Context) []offsetmap.Finding {
 	a.read(ctx, true)
-	if a.Unverified == nil || errors.Is(a.Unverified, errComparisonWaived) {
+	if a.Unverified == nil {
 		return nil
 	}
 	return a.unknownLoss("the logs could not be checked for a truncation: " + a.Unverified.Error())
 }
 
-// read does nothing for a connector that never ran for the plan.
-func (a *accountant) read(ctx context.Context, skipsComparison bool) {
+// read does nothing, and returns false, for a connector that never ran for the plan.
+func (a *accountant) read(ctx context.Context, skipsComparison bool) bool {
 	m := a.m
 	past := m.readJournal(ctx)
 	h := past.Plan(a.plan.Digest)
@@ -69,7 +72,7 @@ func (a *accountant) read(ctx context.Context, skipsComparison bool) {
 	isSettled := (h.ReturnedToFlink || h.RollbackDone) && a.judge.Store == nil
 	a.hasNoStart = !h.Resumed || h.Start == nil || h.StartConflict || h.OtherStarted != ""
 	if a.hasNoStart || isSettled {
-		return
+		return false
 	}
 	a.judge.Cutover = m.cutoverOf(a.plan, past)
 	var err error
@@ -87,9 +90,7 @@ func (a *accountant) read(ctx context.Context, skipsComparison bool) {
 		return a.isAdded(tp.Topic) && a.Record.Topics[tp.Topic].Removed
 	})
 	a.Unverified = cmp.Or(err, a.Unverified)
-	if skipsComparison {
-		a.Unverified = cmp.Or(a.Unverified, errComparisonWaived)
-	}
+	return true
 }
 
 func (a *accountant) unverified() offsetmap.Finding {
