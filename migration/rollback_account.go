@@ -143,7 +143,8 @@ func (a *accountant) lostBeforeCutover() (found []offsetmap.Finding) {
 	missing, _ := a.missingBeforeCutover()
 	for topic, n := range collect.InOrder(missing) {
 		found = append(found, waivable(checkid.RollbackLostBeforeCutover, topic,
-			"the target lacks the copies of up to %s before the cutover offsets, and the old job does not read those again", english.Count(n, "offset")))
+			"a log was truncated or replaced, so the target may lack the copies of up to %s before the cutover offsets; the old job does not read those again",
+			english.Count(n, "offset")))
 	}
 	return found
 }
