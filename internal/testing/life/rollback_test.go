@@ -169,8 +169,11 @@ func TestRepair_FindsATruncationBelowTheCutoverOffsetsAfterLostState(t *testing.
 		l.compareRecords()
 		u, err := l.tryRepair()
 		l.must(err)
-		if want := l.cutoverOffset() - 2; len(u.Rewinds) != 1 || fmt.Sprint(u.Rewinds[0].Next) != fmt.Sprint(want) {
-			t.Errorf("got %+v, want a rewind to offset %d", u.Rewinds, want)
+		if len(u.Rewinds) != 1 {
+			t.Fatalf("got %+v, want one rewind", u.Rewinds)
+		}
+		if next, _ := u.Rewinds[0].Next.Value(); next != l.cutoverOffset()-2 {
+			t.Errorf("got a rewind to offset %d, want one to the truncation", next)
 		}
 	})
 }
