@@ -265,7 +265,9 @@ func (l *life) rollBack(o workspace.RollbackOptions, p *process) error {
 		l.note("rollback: %s", program.Message(err))
 		return err
 	}
-	l.rollingBack = !l.returned
+	if hasNoConnector := err != nil && strings.Contains(err.Error(), "there is no connector"); !hasNoConnector { // such a rollback does not begin
+		l.rollingBack = !l.returned
+	}
 	l.noteError("rollback", err)
 	if err != nil || offsets == nil || l.returned {
 		return err
