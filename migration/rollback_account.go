@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -49,8 +50,12 @@ var errComparisonWaived = errors.New("a waiver has skipped the comparison of the
 // ask compares what is unverified, unless a waiver skips that.
 func (a *accountant) ask(ctx context.Context) {
 	isWaived := slices.ContainsFunc(offsetmap.Accept([]offsetmap.Finding{a.unverified()}, a.waivers), func(f offsetmap.Finding) bool { return f.Accepted != nil })
-	if a.read(ctx, isWaived) && isWaived {
+	switch wasRead := a.read(ctx, isWaived); {
+	case !wasRead || !isWaived:
+	case a.Unverified == nil:
 		a.Unverified = errComparisonWaived
+	default:
+		a.Unverified = fmt.Errorf("%w, and %w", errComparisonWaived, a.unchecked())
 	}
 }
 
@@ -60,7 +65,12 @@ func (a *accountant) recall(ctx context.Context) []offsetmap.Finding {
 	if a.Unverified == nil {
 		return nil
 	}
-	return a.unknownLoss("the logs could not be checked for a truncation: " + a.Unverified.Error())
+	return a.unknownLoss(a.unchecked().Error())
+}
+
+// unchecked explains the error of an answer that has made no comparison.
+func (a *accountant) unchecked() error {
+	return fmt.Errorf("the logs could not be checked for a truncation: %w", a.Unverified)
 }
 
 // read does nothing, and returns false, for a connector that never ran for the plan.

@@ -143,6 +143,23 @@ func TestRollback_WarnsIfTheOldSavepointCannotBeCheckedForEarlierLosses(t *testi
 	})
 }
 
+func TestRollback_NamesAnUnreadableStateBesideTheWaivedComparison(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		l.target.Fault(kfake.Fault{Topic: stateTopic, Err: kerr.LeaderNotAvailable, Count: -1})
+		l.must(l.run(&process{}, func(_ context.Context, w *workspace.Workspace) error {
+			return w.Waive(offsetmap.Acceptance{Check: "rollback/unverified", Scope: connector, By: "li", Reason: "the target is failing"})
+		}))
+		l.must(l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
+			done, err := w.Rollback(ctx, workspace.RollbackOptions{})
+			l.must(err)
+			if why := done.RolledBack.Unverified; !strings.Contains(why, "waiver") || !strings.Contains(why, "could not be checked for a truncation") {
+				t.Errorf("got %q, want both reasons", why)
+			}
+			return nil
+		}))
+	})
+}
+
 func TestRollback_HintsLeadToARepairOfATruncationThatNothingHasCompared(t *testing.T) {
 	withoutOracle(t, func(l *life) {
 		l.compareRecords()
