@@ -390,7 +390,7 @@ func (c *cutover) start(ctx context.Context) error {
 	sent := recorded.Resumed
 	first := &firstCopies{m: m, plan: c.Plan}
 	defer first.stop()
-	if sent && approvesStart(approval, c.Plan, recorded.Start) && recorded.Proofs.ProvenAt.IsZero() { // after a proof, the user runs an update
+	if sent && approvesStart(approval, c.Plan, recorded.Start) && recorded.Proofs.Complete == nil { // after a proof, the user runs an update
 		c.Pause = recordedPause(past, recorded, c.Savepoint)
 		first.beginUnlessCopied(ctx, past)
 		if err := m.restartIfFailed(ctx, c.Plan, approval.By); err != nil {
@@ -448,7 +448,7 @@ func (c *cutover) prove(ctx context.Context) (err error) {
 		_, unsaved := ReplaceProof(c.path(statedir.Proof), c.Proof)
 		err = errors.Join(err, unsaved)
 	}
-	if proofs := c.m.readJournal(ctx).Plan(c.Plan.Digest).Proofs; err == nil && proofs.ProvenAt.IsZero() && len(proofs.Unprovable) > 0 && !c.Proof.provesWhole(c.Plan) {
+	if proofs := c.m.readJournal(ctx).Plan(c.Plan.Digest).Proofs; err == nil && proofs.Complete == nil && len(proofs.Unprovable) > 0 && !c.Proof.provesWhole(c.Plan) {
 		err = hint.Next(fmt.Errorf("%w: records were gone before the cutover's proof could compare them", ErrNotProven), "{run:status}")
 	}
 	incomplete := ExitStatus(err) == ExitNotProven && !errors.Is(err, ErrDisrupted)

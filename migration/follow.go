@@ -77,7 +77,7 @@ const (
 //
 // The journal records the first round, the last round, each round whose outcome or disruptions
 // differ from the previous one, and the last of each series of proven rounds. With [WithService], it records
-// that another producer has stopped at most once an hour.
+// that another producer has stopped at most once an hour. Without it, it also records the first proof after an election.
 //
 // Follow returns the last proof. It ends:
 //
@@ -135,7 +135,7 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 			// accepts only proofs that the journal records.
 			verdict = errors.Join(verdict, w.record(ctx, before, nil))
 		}
-		if journaled == nil || m.differsForJournal(journaled, last) {
+		if journaled == nil || m.differsForJournal(journaled, last) || w.hasNewEpochs() {
 			journaled, verdict = last, w.record(ctx, last, verdict)
 		}
 		if o.Round != nil {
@@ -215,7 +215,7 @@ func (m *Migration) FollowOnce(ctx context.Context, plan *offsetmap.Plan, o Foll
 		return p, nil
 	case !isCopying(m.readJournal(ctx), plan): // another process has taken over meanwhile
 		return nil, nil //nolint:nilnil // see above
-	case !isFault(verdict) && !history.FoundEveryRecord(p.Outcome), m.isSaved(p, path):
+	case !isFault(verdict) && !history.FoundEveryRecord(p.Outcome), m.isSaved(p, path) && !w.hasNewEpochs():
 		return p, nil
 	}
 	if err := w.record(ctx, p, verdict); errors.Is(err, ErrNotJournaled) {

@@ -12,11 +12,8 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
-	"github.com/flinkmm2/flinkmm2/internal/base/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
-	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
-	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/steps/engine"
 	"github.com/flinkmm2/flinkmm2/internal/steps/history"
 	"github.com/flinkmm2/flinkmm2/internal/text/english"
@@ -459,24 +456,6 @@ func (r *reconciler) recordStart(ctx context.Context) error {
 		e.Baseline = r.m.baseline(ctx, r.plan)
 	}
 	return r.m.journal(ctx, e)
-}
-
-// epochsTimeout is short because copying is paused, and a start can do without the epochs.
-const epochsTimeout = 3 * time.Second
-
-// leaderEpochs returns the epochs of both sides, or of neither. Call it after reading the offsets,
-// because an epoch that has ended before an offset looks like a truncation.
-func (m *Migration) leaderEpochs(ctx context.Context, plan *offsetmap.Plan) (source, target map[string][]int32) {
-	ctx, cancel := context.WithTimeout(ctx, epochsTimeout)
-	defer cancel()
-	parallel.Do(
-		func() { source = verify.LeaderEpochs(ctx, service.Cluster{Admin: m.source.Admin}, topicsOf(plan)) },
-		func() { target = verify.LeaderEpochs(ctx, service.Cluster{Admin: m.target.Admin}, targetTopics(plan)) },
-	)
-	if len(source) == 0 || len(target) == 0 {
-		return nil, nil
-	}
-	return source, target
 }
 
 // lagBeforeStart counts the source offsets that the connector has to copy. It returns nil if an

@@ -112,6 +112,11 @@ func proofEntry(p *Proof, earlier []journal.Entry, ids map[string]offsetmap.Topi
 	return e, nil
 }
 
+// isComplete reports whether a proof has found every record of every partition.
+func (p *Proof) isComplete() bool {
+	return history.FoundEveryRecord(p.Outcome) && p.Shard == nil && p.ReachesEnd()
+}
+
 // supersedes reports whether a proof that found every record has compared everything in
 // which an earlier proof found a fault or unprovable records.
 func (p *Proof) supersedes(failed journal.Entry) bool {

@@ -230,8 +230,11 @@ func proofsOf(plan *offsetmap.Plan, h *history.Plan) service.Proofs {
 	}
 	p.Duplicates, p.Foreign = h.Proofs.Counted(), h.Proofs.Foreign
 	_, p.OtherWriter = h.Proofs.OtherWriters()
-	if h.Proven && len(h.Proofs.Unprovable) == 0 {
-		p.ProvenAt = h.Proofs.ProvenAt
+	if complete := h.Proofs.Complete; complete != nil && h.Proven && len(h.Proofs.Unprovable) == 0 {
+		p.ProvenAt = complete.At
+		if !slices.ContainsFunc(complete.Added, func(a journal.AddedPartition) bool { return a != h.Proofs.Added[a.TopicPartition] }) {
+			p.SourceEpochs, p.TargetEpochs = complete.SourceEpochs, complete.TargetEpochs // no shard has proven later offsets
+		}
 	}
 	for tp, added := range h.Proofs.Added {
 		p.Added[tp], p.TopicIDs[tp.Topic] = service.ValueOf(added.Proven), added.TopicID
@@ -312,11 +315,8 @@ func (m *Migration) recordOf(plan *offsetmap.Plan, past *history.View, h *histor
 		add(row.Topic, t)
 	}
 	for name, t := range r.Topics {
-		// Without a state topic, nothing would save that an election was checked, so no proof would count after one.
-		if m.hasStateTopic() && h.Start != nil && h.Start.SourceEpochs[name] != nil {
-			t.StartEpochs = service.WithEpochs(t, h.Start.SourceEpochs[name], h.Start.TargetEpochs[t.Target])
-			r.Topics[name] = t
-		}
+		t.StartEpochs = startEpochs(h, name, t)
+		r.Topics[name] = t
 	}
 	return r
 }

@@ -142,7 +142,7 @@ func (w *watcher) owesProof(ctx context.Context) bool {
 	if w.plan == nil || w.isRound {
 		return false
 	}
-	if proofs := w.past.Plan(w.plan.Digest).Proofs; !proofs.ProvenAt.IsZero() || len(proofs.Unprovable)+len(proofs.Failed) > 0 {
+	if proofs := w.past.Plan(w.plan.Digest).Proofs; proofs.Complete != nil || len(proofs.Unprovable)+len(proofs.Failed) > 0 {
 		return false
 	}
 	r, err := w.judge.ReadRecord(ctx)
@@ -172,6 +172,8 @@ type watcher struct {
 	wasIdle  bool
 	topicIDs map[string]offsetmap.TopicID // of the last comparison's source topics
 	lag      lagSeries
+	// epochs are those of the last comparison that found every record of the plan. They are nil if a state topic keeps them.
+	epochs *epochs
 
 	tasksDue      time.Time // when checkTasks asks the worker next
 	taskProblem   string    // what it has found last
@@ -256,6 +258,9 @@ func (w *watcher) record(ctx context.Context, p *Proof, verdict error) error {
 	}
 	if w.isNoted {
 		e.Topics = w.m.stateTopics()
+	}
+	if w.epochs != nil && p.isComplete() {
+		e.SourceEpochs, e.TargetEpochs = w.epochs.source, w.epochs.target
 	}
 	return w.m.record(ctx, e, verdict)
 }

@@ -63,6 +63,9 @@ func (w *watcher) prove(ctx context.Context) (*Proof, error) {
 	}
 	p.Causes = append(w.findCauses(ctx, v.Report), p.Causes...)
 	w.topicIDs = v.TopicIDs
+	if p.isComplete() && !w.m.hasStateTopic() {
+		w.epochs = new(comparedEpochs(v))
+	}
 	if now != nil {
 		p.Disruptions = disruptionsOf(now.Problems)
 		w.warnOfOtherFaults(ctx, p, now)

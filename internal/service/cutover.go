@@ -37,6 +37,8 @@ type Proofs struct {
 	// offset. It is zero if the store has been given that proof.
 	ProvenAt time.Time
 	Added    map[offsetmap.TopicPartition]int64
+	// SourceEpochs and TargetEpochs have the leader epochs in which the added partitions were proven, by the name of each topic.
+	SourceEpochs, TargetEpochs map[string][]int32
 	// TopicIDs has the ids of the topics of the added partitions.
 	TopicIDs map[string]offsetmap.TopicID
 	Failed   map[offsetmap.TopicPartition]Failure
@@ -226,7 +228,8 @@ func (t *Topic) importMatches(proofs *Proofs) {
 		case hasMark && !m.HasFaults():
 			at = markedProgress(at, m)
 		case isProven && isAdded: // the journal does not say where the copies of its first records end
-			at = statetopic.Opened(ledger.Open(end, statetopic.Position{Source: end}.In(statetopic.LeaderEpochs{})))
+			epochs := statetopic.LeaderEpochs{Source: EpochOf(proofs.SourceEpochs[t.Name], partition), Target: EpochOf(proofs.TargetEpochs[t.Target], partition)}
+			at = statetopic.Opened(ledger.Open(end, statetopic.Position{Source: end}.In(epochs)))
 			at.IsRecounting = true
 		case !at.Ledger.IsOpen():
 			continue

@@ -81,8 +81,8 @@ type Entry struct {
 	// TargetIDs is set by a start. It has the id of each target topic, by the name of its source topic.
 	// After a repair, an update has the ids that have changed. An id is zero if it is no longer known.
 	TargetIDs map[string]offsetmap.TopicID `json:"targetIds,omitempty"`
-	// SourceEpochs and TargetEpochs are set by a start. They have the leader epoch of each partition, by the name of
-	// its topic, so that a later truncation can be found. An epoch is -1 if the brokers report none. Older journals lack them.
+	// SourceEpochs and TargetEpochs are set by a start, and by a complete proof without a state topic. They have the leader epoch of each
+	// partition, by the name of its topic, so that a later truncation can be found. An epoch is -1 if the brokers report none. Older journals lack them.
 	SourceEpochs map[string][]int32 `json:"sourceEpochs,omitempty"`
 	TargetEpochs map[string][]int32 `json:"targetEpochs,omitempty"`
 	// Duplicates and Supersedes are set by a watch that found every record. Duplicates is the

@@ -21,7 +21,7 @@ import (
 func (p *pass) conclude(reports []proof.PartitionReport, again searchResults) *Result {
 	v := &Result{
 		Record: p.Record, Foreign: map[offsetmap.TopicPartition]Explanation{}, TopicIDs: map[string]offsetmap.TopicID{},
-		StaleOffsets: p.goal.staleOffsets, isDoubled: p.isDoubled, mayBeDoubled: p.mayBeDoubled, isLagging: p.isLagging,
+		Epochs: map[offsetmap.TopicPartition]statetopic.LeaderEpochs{}, StaleOffsets: p.goal.staleOffsets, isDoubled: p.isDoubled, mayBeDoubled: p.mayBeDoubled, isLagging: p.isLagging,
 	}
 	for i, r := range reports {
 		t, partition := p.byName[r.Source.Topic], r.Source.Partition
@@ -29,6 +29,7 @@ func (p *pass) conclude(reports []proof.PartitionReport, again searchResults) *R
 		if t.Replacement() != "" {
 			continue
 		}
+		v.Epochs[r.Source] = statetopic.EpochsOf(t.Partition(partition).Ledger.Position().Epochs)
 		whole, isReread := again[r.Source]
 		if isReread {
 			whole.MustRepeat = whole.MustRepeat || r.MustRepeat

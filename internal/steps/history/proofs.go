@@ -25,8 +25,8 @@ type Proofs struct {
 	Unprovable []journal.Entry
 	// Added has the last complete proof of each added partition.
 	Added map[offsetmap.TopicPartition]journal.AddedPartition
-	// ProvenAt is when a proof last found every record of every partition. It is zero if none has.
-	ProvenAt time.Time
+	// Complete is the last proof that found every record of every partition, or nil.
+	Complete *journal.Entry
 	// topicIDs has the first known id of each topic with added partitions. Only a complete
 	// proof of a recreated topic's records replaces it.
 	topicIDs map[string]offsetmap.TopicID
@@ -69,7 +69,7 @@ func (h *Proofs) add(e *journal.Entry) {
 		h.Last = e
 		h.addForeign(e)
 		if FoundEveryRecord(e.ProofOutcome()) && e.Shard == "" && !e.Limited {
-			h.ProvenAt = e.At
+			h.Complete = e
 		}
 		h.addVerdict(e)
 	}

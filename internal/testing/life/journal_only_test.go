@@ -1,0 +1,151 @@
+package life
+
+import (
+	"encoding/json"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kfake"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// This file holds elections under a Go caller that has no state topic, and so remembers only the plan and the journal.
+
+func TestJournalOnly_FindsATruncationBelowTheCutoverOffsets(t *testing.T) {
+	for name, lose := range map[string]func(*life){
+		"source": (*life).refillSource,
+		"target": func(l *life) { l.truncate(l.target, firstOrders, 0); l.writeCommitted(40) },
+		"source after a clean election": func(l *life) {
+			l.electCleanly(l.source)
+			l.withJournalOnly().watch()
+			l.refillSource()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withoutOracle(t, func(l *life) {
+				c := l.withJournalOnly()
+				c.watch()
+				c.wantStage(migration.StageProven)
+				lose(l)
+				c.wantTruncation()
+				choices, err := c.RollbackChoices(l.ctx, c.plan, migration.ChoicesOptions{})
+				l.must(err)
+				if !slices.ContainsFunc(choices.Findings, func(f offsetmap.Finding) bool { return f.Check == "rollback/lost-before-cutover" }) {
+					t.Errorf("got %v, want rollback/lost-before-cutover", choices.Findings)
+				}
+			})
+		})
+	}
+}
+
+func TestJournalOnly_NeedsOneNewProofAfterACleanElection(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		c := l.withJournalOnly()
+		c.watch()
+		for _, cluster := range []*kfake.Cluster{l.source, l.target} {
+			l.electCleanly(cluster)
+			c.wantStage(migration.StageRunning)
+			c.watch()
+			c.wantStage(migration.StageProven)
+		}
+	})
+}
+
+func TestJournalOnly_FollowRecordsItsProofAfterACleanElection(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		c, rounds := l.withJournalOnly(), 0
+		_, err := c.Follow(l.ctx, c.plan, migration.FollowOptions{Every: time.Minute, For: 5 * time.Minute, Round: func(*migration.Proof, error) error {
+			if rounds++; rounds == 1 {
+				l.electCleanly(l.source)
+			} else {
+				c.wantStage(migration.StageProven)
+			}
+			return nil
+		}})
+		if err != nil || rounds < 2 {
+			t.Errorf("got %v after %d rounds, want several that are proven", err, rounds)
+		}
+	})
+}
+
+func TestJournalOnly_FindsATruncationOfAnAddedPartition(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		added := l.widen("orders")
+		for range 4 {
+			l.writeCommitted(1)
+		}
+		c := l.withJournalOnly()
+		c.watch()
+		c.wantStage(migration.StageProven)
+		l.stopByHand()
+		l.truncate(l.source, added, 2)
+		l.write("orders", 5)
+		l.resumeByHand()
+		c.wantTruncation()
+	})
+}
+
+// electCleanly gives orders-0 a new leader that has every record, and writes some more.
+func (l *life) electCleanly(c *kfake.Cluster) {
+	l.truncate(c, firstOrders, math.MaxInt64)
+	l.writeCommitted(2)
+}
+
+// A journalOnly is the cutover's migration without [migration.WithService].
+type journalOnly struct {
+	*migration.Migration
+	l    *life
+	plan *offsetmap.Plan
+}
+
+func (l *life) withJournalOnly() journalOnly {
+	text, err := os.ReadFile(filepath.Join(l.dir, "connector.json"))
+	l.must(err)
+	var config connectrest.Config
+	l.must(json.Unmarshal(text, &config))
+	plan, err := session.ReadPlan(l.stateDir())
+	l.must(err)
+	m, err := migration.New(migration.Config{
+		Source:  migration.Cluster{Admin: kadm.NewClient(l.oracle.source), Options: l.oracle.source.Opts()},
+		Target:  migration.Cluster{Admin: kadm.NewClient(l.oracle.target), Options: l.oracle.target.Opts()},
+		Connect: l.connect, Connector: connector, ConnectorConfig: config,
+		Journal: journal.NewFile(filepath.Join(l.stateDir(), "journal.jsonl")),
+	})
+	l.must(err)
+	return journalOnly{m, l, plan}
+}
+
+func (c journalOnly) watch() {
+	c.l.t.Helper()
+	_, err := c.Watch(c.l.ctx, c.plan, migration.WatchOptions{Until: migration.UntilCaughtUp()})
+	c.l.must(err)
+}
+
+func (c journalOnly) wantStage(want migration.Stage) {
+	c.l.t.Helper()
+	s, err := c.Status(c.l.ctx, c.plan)
+	c.l.must(err)
+	if s.Stage != want {
+		c.l.t.Errorf("got the stage %s because of %q, want %s", s.Stage, s.Why, want)
+	}
+}
+
+func (c journalOnly) wantTruncation() {
+	c.l.t.Helper()
+	s, err := c.Status(c.l.ctx, c.plan)
+	c.l.must(err)
+	if s.Stage == migration.StageProven || !strings.Contains(strings.Join(s.Why, "; "), "was truncated") {
+		c.l.t.Errorf("got the stage %s because of %q, want a truncation", s.Stage, s.Why)
+	}
+}

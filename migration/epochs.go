@@ -1,0 +1,97 @@
+package migration
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/base/parallel"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
+	"github.com/flinkmm2/flinkmm2/internal/steps/history"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// This file keeps leader epochs in the journal, so that a truncation is found although no state topic remembers them.
+
+// epochsTimeout is short because copying is paused, and a start can do without the epochs.
+const epochsTimeout = 3 * time.Second
+
+// leaderEpochs returns the epochs of both sides, or of neither. Call it after reading the offsets,
+// because an epoch that has ended before an offset looks like a truncation.
+func (m *Migration) leaderEpochs(ctx context.Context, plan *offsetmap.Plan) (source, target map[string][]int32) {
+	ctx, cancel := context.WithTimeout(ctx, epochsTimeout)
+	defer cancel()
+	parallel.Do(
+		func() { source = verify.LeaderEpochs(ctx, service.Cluster{Admin: m.source.Admin}, topicsOf(plan)) },
+		func() { target = verify.LeaderEpochs(ctx, service.Cluster{Admin: m.target.Admin}, targetTopics(plan)) },
+	)
+	if len(source) == 0 || len(target) == 0 {
+		return nil, nil
+	}
+	return source, target
+}
+
+// epochs are the leader epochs of a journal entry. See [journal.Entry.SourceEpochs].
+type epochs struct{ source, target map[string][]int32 }
+
+// journaledEpochs returns the epochs of an entry, which may be nil.
+func journaledEpochs(e *journal.Entry) epochs {
+	if e == nil {
+		return epochs{}
+	}
+	return epochs{e.SourceEpochs, e.TargetEpochs}
+}
+
+// comparedEpochs returns the epochs in which a comparison has checked the logs.
+func comparedEpochs(v *verify.Result) epochs {
+	set := func(byTopic map[string][]int32, tp offsetmap.TopicPartition, epoch *int32) {
+		if epoch == nil {
+			return
+		}
+		for len(byTopic[tp.Topic]) <= int(tp.Partition) {
+			byTopic[tp.Topic] = append(byTopic[tp.Topic], -1)
+		}
+		byTopic[tp.Topic][tp.Partition] = *epoch
+	}
+	e := epochs{map[string][]int32{}, map[string][]int32{}}
+	for _, p := range v.Partitions {
+		set(e.source, p.Source, v.Epochs[p.Source].Source)
+		set(e.target, p.Target, v.Epochs[p.Source].Target)
+	}
+	return e
+}
+
+func (e epochs) equal(other epochs) bool {
+	return maps.EqualFunc(e.source, other.source, slices.Equal) && maps.EqualFunc(e.target, other.target, slices.Equal)
+}
+
+// of returns the epochs of a source partition and its copy in a target topic.
+func (e epochs) of(tp offsetmap.TopicPartition, target string) statetopic.LeaderEpochs {
+	return statetopic.LeaderEpochs{Source: service.EpochOf(e.source[tp.Topic], tp.Partition), Target: service.EpochOf(e.target[target], tp.Partition)}
+}
+
+// startEpochs returns the latest epochs in which the start of each of a topic's partitions was intact.
+func startEpochs(h *history.Plan, name string, t statetopic.Topic) map[int32]statetopic.LeaderEpochs {
+	all := map[int32]statetopic.LeaderEpochs{}
+	for partition := range t.Start {
+		tp := partitionOf(name, partition)
+		proven, started := journaledEpochs(h.Proofs.Complete).of(tp, t.Target), journaledEpochs(h.Start).of(tp, t.Target)
+		if known := (statetopic.LeaderEpochs{Source: cmp.Or(proven.Source, started.Source), Target: cmp.Or(proven.Target, started.Target)}); known != (statetopic.LeaderEpochs{}) {
+			all[partition] = known
+		}
+	}
+	if len(all) == 0 {
+		return nil
+	}
+	return all
+}
+
+// hasNewEpochs reports whether the watcher has proven the copy after an election, and the journal lacks that proof.
+func (w *watcher) hasNewEpochs() bool {
+	return w.epochs != nil && !w.epochs.equal(journaledEpochs(w.past.Plan(w.plan.Digest).Proofs.Complete))
+}
