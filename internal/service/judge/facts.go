@@ -94,7 +94,7 @@ type Verified struct {
 	Skipped []string
 	// Foreign counts the records of another producer, and Uncompared the offsets that expired before they were compared.
 	Duplicates, Foreign, Uncompared int64
-	// Orphans counts the copies of records that the source has lost in an election.
+	// Orphans counts the records that only the target has after an election on the source. Another producer may have written some.
 	Orphans int64
 	// StaleKeys counts the keys that a waiver lets the target keep, although the source does not have them.
 	StaleKeys int64

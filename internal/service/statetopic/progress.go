@@ -127,7 +127,7 @@ type Cursor struct {
 	EarlierDuplicates int64 `json:"earlierDuplicates,omitempty"`
 	// IsRecounting says that the next records were counted before, or precede the copy. None of them is a new duplicate.
 	IsRecounting bool `json:"recounting,omitempty"`
-	// Orphans counts the copies of records that a new leader of the source lacks. ExpectsOrphans says that there may be more.
+	// Orphans counts the target records that a new leader of the source lacks. ExpectsOrphans says that there may be more.
 	Orphans        int64 `json:"orphans,omitempty"`
 	ExpectsOrphans bool  `json:"expectsOrphans,omitempty"`
 	// FirstCopy is the source offset of the first record that was found on the target.
