@@ -206,7 +206,11 @@ func (k *checkpointFile) addTo(p *service.Proofs) {
 
 // update saves later marks. Those of an interrupted watch are worth saving too. The proof does not need them.
 func (k *checkpointFile) update(ctx context.Context, marks []verify.Mark) {
+	cutover := cutoverOffsets(k.plan)
 	for _, m := range marks {
+		if m.Mark.Window < service.ValueOf(cutover[m.Source]) { // after a truncation of the source; a checkpoint begins at the cutover offsets
+			continue
+		}
 		k.marks[m.Source] = m.Mark
 		k.targets[m.Topic.Target] = m.Topic.TargetTopic.ID
 		if _, isPlanned := m.Topic.Start[m.Source.Partition]; !isPlanned {

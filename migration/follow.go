@@ -77,7 +77,7 @@ const (
 //
 // The journal records the first round, the last round, each round whose outcome or disruptions
 // differ from the previous one, and the last of each series of proven rounds. With [WithService], it records
-// that another producer has stopped at most once an hour. Without it, it also records the first proof after an election.
+// that another producer has stopped at most once an hour. Without [WithService], the journal also records the first proof after an election.
 //
 // Follow returns the last proof. It ends:
 //

@@ -81,12 +81,12 @@ func (a *accountant) read(ctx context.Context, skipsComparison bool) bool {
 	// Without a store, the rollback's comparison would begin at the cutover offsets again.
 	isSettled := (h.ReturnedToFlink || h.RollbackDone) && a.judge.Store == nil
 	a.hasNoStart = !h.Resumed || h.Start == nil || h.StartConflict || h.OtherStarted != ""
-	if a.hasNoStart || isSettled {
+	if a.hasNoStart {
 		return false
 	}
 	a.judge.Cutover = m.cutoverOf(a.plan, past)
 	var err error
-	if skipsComparison {
+	if skipsComparison || isSettled {
 		brief, cancel := context.WithTimeout(ctx, stateTimeout)
 		defer cancel()
 		a.Account, err = verify.KnownAccount(brief, a.judge)

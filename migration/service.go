@@ -50,7 +50,10 @@ type Service struct {
 // verdict with and without the plan, which only adds the deadlines of a rollback and the files for an audit.
 //
 // If the brokers deny the topic, the steps use [Service.Dir] instead, and say so. Package workspace always uses this option.
-// By default, the plan and the journal are all that is remembered.
+//
+// By default, the plan and the journal are all that is remembered. After a leader election, the status is then proven again
+// only after a watch of the whole plan, which needs [WatchOptions.Checkpoint] once the source has deleted the records at the
+// cutover offsets. A source that was truncated below those offsets needs this option, for its repair and for a new proof.
 func WithService(s Service) Option {
 	return func(m *Migration) {
 		s.Topic = cmp.Or(s.Topic, statetopic.Default)

@@ -29,7 +29,7 @@ func (p *pass) conclude(reports []proof.PartitionReport, again searchResults) *R
 		if t.Replacement() != "" {
 			continue
 		}
-		v.Epochs[r.Source] = statetopic.EpochsOf(t.Partition(partition).Ledger.Position().Epochs)
+		v.Epochs[r.Source] = intactEpochs(t, partition)
 		whole, isReread := again[r.Source]
 		if isReread {
 			whole.MustRepeat = whole.MustRepeat || r.MustRepeat
@@ -349,4 +349,13 @@ func settledReport(t *service.Topic, partition int32) proof.PartitionReport {
 		r.Outcome, r.Limits = proof.PartitionProven, append(r.Limits, proof.Limit{Kind: proof.LimitLatestValues})
 	}
 	return r
+}
+
+// intactEpochs returns the last leader epochs in which a partition's start is known to have been intact.
+func intactEpochs(t *service.Topic, partition int32) statetopic.LeaderEpochs {
+	l := t.Partition(partition).Ledger
+	if began, _ := t.Began(partition); l.Owed() < began.Source { // the source was truncated below the start
+		return t.StartEpochs[partition]
+	}
+	return statetopic.EpochsOf(l.Position().Epochs)
 }

@@ -111,7 +111,7 @@ type Result struct {
 	StaleOffsets map[offsetmap.TopicPartition][]int64
 	// TopicIDs has the ids of the source topics.
 	TopicIDs map[string]offsetmap.TopicID
-	// Epochs has the leader epochs in which the ledger of each source partition was last checked.
+	// Epochs has the leader epochs in which the start of each source partition was last found intact.
 	Epochs map[offsetmap.TopicPartition]statetopic.LeaderEpochs
 	// Uncompared counts the offsets that retention removed before they were compared.
 	Uncompared int64

@@ -18,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
 // This file holds elections under a Go caller that has no state topic, and so remembers only the plan and the journal.
@@ -39,12 +40,36 @@ func TestJournalOnly_FindsATruncationBelowTheCutoverOffsets(t *testing.T) {
 				c.wantStage(migration.StageProven)
 				lose(l)
 				c.wantTruncation()
-				choices, err := c.RollbackChoices(l.ctx, c.plan, migration.ChoicesOptions{})
-				l.must(err)
-				if !slices.ContainsFunc(choices.Findings, func(f offsetmap.Finding) bool { return f.Check == "rollback/lost-before-cutover" }) {
-					t.Errorf("got %v, want rollback/lost-before-cutover", choices.Findings)
-				}
+				c.wantLossBeforeCutover()
 			})
+		})
+	}
+}
+
+func TestJournalOnly_FindsATruncationAfterTheRollbackHasStoppedTheConnector(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		c := l.withJournalOnly()
+		c.watch()
+		l.must(l.rollBack(workspace.RollbackOptions{}, &process{}))
+		l.truncate(l.target, firstOrders, 0)
+		c.wantLossBeforeCutover()
+	})
+}
+
+// Each comparison must find the truncation again, because nothing else remembers that the copy begins earlier now.
+func TestJournalOnly_KeepsProvingACopyThatHasRewoundBelowTheCutoverOffsets(t *testing.T) {
+	for _, hasCheckpoint := range []bool{false, true} {
+		withoutOracle(t, func(l *life) {
+			c := l.withJournalOnly()
+			if hasCheckpoint {
+				c.checkpoint = migration.FileCheckpoint(filepath.Join(l.dir, "checkpoint.json"))
+			}
+			c.watch()
+			l.truncateAndRewind(firstOrders, l.cutoverOffset()-2)
+			for range 2 {
+				l.writeCommitted(15)
+				c.watch()
+			}
 		})
 	}
 }
@@ -105,8 +130,9 @@ func (l *life) electCleanly(c *kfake.Cluster) {
 // A journalOnly is the cutover's migration without [migration.WithService].
 type journalOnly struct {
 	*migration.Migration
-	l    *life
-	plan *offsetmap.Plan
+	l          *life
+	plan       *offsetmap.Plan
+	checkpoint migration.CheckpointStore
 }
 
 func (l *life) withJournalOnly() journalOnly {
@@ -123,12 +149,12 @@ func (l *life) withJournalOnly() journalOnly {
 		Journal: journal.NewFile(filepath.Join(l.stateDir(), "journal.jsonl")),
 	})
 	l.must(err)
-	return journalOnly{m, l, plan}
+	return journalOnly{Migration: m, l: l, plan: plan}
 }
 
 func (c journalOnly) watch() {
 	c.l.t.Helper()
-	_, err := c.Watch(c.l.ctx, c.plan, migration.WatchOptions{Until: migration.UntilCaughtUp()})
+	_, err := c.Watch(c.l.ctx, c.plan, migration.WatchOptions{Until: migration.UntilCaughtUp(), Checkpoint: c.checkpoint})
 	c.l.must(err)
 }
 
@@ -147,5 +173,14 @@ func (c journalOnly) wantTruncation() {
 	c.l.must(err)
 	if s.Stage == migration.StageProven || !strings.Contains(strings.Join(s.Why, "; "), "was truncated") {
 		c.l.t.Errorf("got the stage %s because of %q, want a truncation", s.Stage, s.Why)
+	}
+}
+
+func (c journalOnly) wantLossBeforeCutover() {
+	c.l.t.Helper()
+	choices, err := c.RollbackChoices(c.l.ctx, c.plan, migration.ChoicesOptions{})
+	c.l.must(err)
+	if !slices.ContainsFunc(choices.Findings, func(f offsetmap.Finding) bool { return f.Check == "rollback/lost-before-cutover" }) {
+		c.l.t.Errorf("got %v, want rollback/lost-before-cutover", choices.Findings)
 	}
 }
