@@ -84,9 +84,9 @@ type UpdateOptions struct {
 	// start a connector that a person has stopped or deleted, and changes nothing during another connector's pause.
 	Unattended bool
 	// Repair also rewinds each partition to its first missing record, or to the start of a recreated topic.
-	// It skips the next record to copy if a waiver of connector/records-lost names it.
+	// It skips the next record to copy if a waiver of connector/records-lost names it. It needs [WithService].
 	Repair bool
-	// CancelRollback starts a connector again whose rollback has not given the offsets to the old job.
+	// CancelRollback starts a connector again whose rollback has not given the offsets to the old job. It needs [WithService].
 	CancelRollback bool
 	// OnlyRestart restarts the tasks that have failed, or a connector without tasks, and leaves every other difference as it is.
 	OnlyRestart bool

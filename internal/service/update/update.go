@@ -191,6 +191,9 @@ func lease(ctx context.Context, c *service.Connector, unattended bool) (context.
 
 // needsStore refuses something that cannot be done safely without the store.
 func needsStore(what string, cause error) error {
+	if errors.Is(cause, service.ErrNoStore) { // only a Go caller can have none
+		return hint.Blockedf("nothing was changed, because %s needs a state topic: create the migration with the option WithService, and try again", what)
+	}
 	err := hint.Blockedf("nothing was changed, because %s needs the state topic: %w", what, cause)
 	if errors.As(cause, new(*statetopic.RefusedError)) {
 		return hint.Next(err, "{again}, after you have created that topic with your provider's tools, with one partition and cleanup.policy=compact")

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -118,6 +119,17 @@ func TestJournalOnly_FindsATruncationOfAnAddedPartition(t *testing.T) {
 		l.write("orders", 5)
 		l.resumeByHand()
 		c.wantTruncation()
+	})
+}
+
+func TestJournalOnly_NamesTheOptionThatARepairNeeds(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		c := l.withJournalOnly()
+		l.refillSource()
+		_, err := c.UpdateWith(l.ctx, c.plan, migration.UpdateOptions{Repair: true})
+		if err == nil || !strings.Contains(err.Error(), "WithService") || len(hint.Go.Advice(err).Command) > 0 {
+			t.Errorf("got %v with the step %q, want a refusal that names WithService", err, hint.Go.Advice(err).Command)
+		}
 	})
 }
 
