@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/base/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
@@ -18,19 +17,24 @@ import (
 
 // This file keeps leader epochs in the journal, so that a truncation is found although no state topic remembers them.
 
-// epochsTimeout is short because copying is paused, and a start can do without the epochs.
+// epochsTimeout is short because copying is paused, and a plan or a start can do without the epochs.
 const epochsTimeout = 3 * time.Second
 
-// leaderEpochs returns the epochs of both sides, or of neither. Call it after reading the offsets,
+// leaderEpochs returns the current epochs by topic, or none. Call it after reading the offsets,
 // because an epoch that has ended before an offset looks like a truncation.
-func (m *Migration) leaderEpochs(ctx context.Context, plan *offsetmap.Plan) (source, target map[string][]int32) {
+func leaderEpochs(ctx context.Context, c Cluster, topics []string) map[string][]int32 {
 	ctx, cancel := context.WithTimeout(ctx, epochsTimeout)
 	defer cancel()
-	parallel.Do(
-		func() { source = verify.LeaderEpochs(ctx, service.Cluster{Admin: m.source.Admin}, topicsOf(plan)) },
-		func() { target = verify.LeaderEpochs(ctx, service.Cluster{Admin: m.target.Admin}, targetTopics(plan)) },
-	)
-	if len(source) == 0 || len(target) == 0 {
+	return verify.LeaderEpochs(ctx, service.Cluster{Admin: c.Admin}, topics)
+}
+
+// epochsOfStart returns the epochs in which the offsets of a start were read, for both sides or for neither.
+// The source's are those of the plan, because the source may have been truncated while the start waited for its approval.
+func (m *Migration) epochsOfStart(ctx context.Context, plan *offsetmap.Plan) (source, target map[string][]int32) {
+	if source = m.readJournal(ctx).Plan(plan.Digest).SourceEpochs; len(source) == 0 {
+		source = leaderEpochs(ctx, m.source, topicsOf(plan))
+	}
+	if target = leaderEpochs(ctx, m.target, targetTopics(plan)); len(source) == 0 || len(target) == 0 {
 		return nil, nil
 	}
 	return source, target

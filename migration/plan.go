@@ -159,7 +159,9 @@ func (m *Migration) makePlan(ctx context.Context, req planInput) (*offsetmap.Pla
 		if err != nil {
 			return nil, err
 		}
-		if err := m.journal(ctx, planEntry(plan)); err != nil {
+		e := planEntry(plan)
+		e.SourceEpochs = leaderEpochs(ctx, m.source, topicsOf(plan))
+		if err := m.journal(ctx, e); err != nil {
 			return nil, err
 		}
 		return plan, nil

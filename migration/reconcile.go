@@ -451,7 +451,7 @@ func (r *reconciler) recordStart(ctx context.Context) error {
 		Baseline: r.prior.baseline, OtherTopics: otherTopics(r.plan, r.observer.facts), Config: connector.Config.Redacted(),
 		TargetIDs: targetIDs(r.plan, r.observer.facts),
 	}
-	e.SourceEpochs, e.TargetEpochs = r.m.leaderEpochs(ctx, r.plan)
+	e.SourceEpochs, e.TargetEpochs = r.m.epochsOfStart(ctx, r.plan)
 	if e.Baseline == nil {
 		e.Baseline = r.m.baseline(ctx, r.plan)
 	}

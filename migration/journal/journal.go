@@ -83,6 +83,7 @@ type Entry struct {
 	TargetIDs map[string]offsetmap.TopicID `json:"targetIds,omitempty"`
 	// SourceEpochs and TargetEpochs are set by a start, and by a complete proof without a state topic. They have the leader epoch of each
 	// partition, by the name of its topic, so that a later truncation can be found. An epoch is -1 if the brokers report none. Older journals lack them.
+	// A plan has those of the source, which its start repeats.
 	SourceEpochs map[string][]int32 `json:"sourceEpochs,omitempty"`
 	TargetEpochs map[string][]int32 `json:"targetEpochs,omitempty"`
 	// Duplicates and Supersedes are set by a watch that found every record. Duplicates is the

@@ -25,6 +25,8 @@ type Plan struct {
 	Start       *journal.Entry // the record of the first start
 	FirstResume *journal.Entry // the first entry about a resume, which has the approval
 	Pause       *journal.Pause // the last measurement of the cutover's pause
+	// SourceEpochs has the leader epochs of the source when the plan was first made. Older journals lack them.
+	SourceEpochs map[string][]int32
 	// ResumeConfirmed is true if the worker has confirmed a resume.
 	ResumeConfirmed bool
 	// LaterWave is true if the connector was reconfigured for another plan, or resumed by one, since
@@ -178,6 +180,9 @@ func (r *replay) addOwnEntry(e *journal.Entry) {
 	case journal.OpPlan: // operations before the plan was made do not affect it
 		r.Planned, r.Restored = true, false
 		r.savepoint = e.Savepoint
+		if r.SourceEpochs == nil {
+			r.SourceEpochs = e.SourceEpochs
+		}
 		r.others = otherPlans{}
 		clear(r.progress)
 	case journal.OpApply:

@@ -2,6 +2,7 @@ package life
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"strings"
@@ -69,5 +70,32 @@ func electDuringWatch(t *testing.T, o workspace.WatchOptions) {
 				t.Errorf("got %s, want the truncation", why)
 			}
 		})
+	})
+}
+
+func TestCutover_FindsATruncationBetweenThePlanAndTheStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		live(t, cutoverSeed, func(l *life) {
+			truncated, end := l.cutoverOffset()-2, l.endOf(firstOrders).Offset
+			l.truncate(l.source, firstOrders, truncated)
+			l.write("orders", int(end)+5)
+			err := l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
+				plan, err := w.Plan()
+				l.must(err)
+				_, err = w.Cutover(ctx, workspace.CutoverOptions{Approval: migration.Approval{Digest: plan.Digest, By: "li"}})
+				return err
+			})
+			if !errors.Is(err, migration.ErrProofFailed) {
+				t.Fatalf("got %v, want a failed proof", err)
+			}
+			u, err := l.tryRepair()
+			l.must(err)
+			if len(u.Rewinds) != 1 {
+				t.Fatalf("got %+v, want one rewind", u.Rewinds)
+			}
+			if next, _ := u.Rewinds[0].Next.Value(); next != truncated {
+				t.Errorf("got a rewind to offset %d, want one to %d", next, truncated)
+			}
+		}, func(l *life) { l.cutoverUntil = migration.StageApplied })
 	})
 }
