@@ -363,7 +363,7 @@ const SearchTheLog = "Connect reports RUNNING even if the worker cannot read the
 func (j *judgement) whyUnproven() string {
 	topics := map[string][]string{}
 	for _, c := range j.Copies {
-		reason := "the last comparison or repair has left some records of %s unverified"
+		reason := "a leader election, a repair or an unfinished comparison has left some records of %s unverified"
 		switch v := c.Verified; {
 		case v.isProven():
 			continue
