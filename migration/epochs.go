@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/base/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
@@ -28,15 +29,15 @@ func leaderEpochs(ctx context.Context, c Cluster, topics []string) map[string][]
 	return verify.LeaderEpochs(ctx, service.Cluster{Admin: c.Admin}, topics)
 }
 
-// epochsOfStart returns the epochs in which the offsets of a start were read, for both sides or for neither.
+// epochsOfStart returns the epochs in which the offsets of a start were read, as far as they are known.
 // The source's are those of the plan, because the source may have been truncated while the start waited for its approval.
 func (m *Migration) epochsOfStart(ctx context.Context, plan *offsetmap.Plan) (source, target map[string][]int32) {
-	if source = m.readJournal(ctx).Plan(plan.Digest).SourceEpochs; len(source) == 0 {
-		source = leaderEpochs(ctx, m.source, topicsOf(plan))
-	}
-	if target = leaderEpochs(ctx, m.target, targetTopics(plan)); len(source) == 0 || len(target) == 0 {
-		return nil, nil
-	}
+	source = map[string][]int32{}
+	parallel.Do(
+		func() { maps.Copy(source, leaderEpochs(ctx, m.source, topicsOf(plan))) },
+		func() { target = leaderEpochs(ctx, m.target, targetTopics(plan)) },
+	)
+	maps.Copy(source, m.readJournal(ctx).Plan(plan.Digest).SourceEpochs)
 	return source, target
 }
 
