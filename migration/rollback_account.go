@@ -86,11 +86,15 @@ func (a *accountant) read(ctx context.Context, skipsComparison bool) bool {
 	}
 	a.judge.Cutover = m.cutoverOf(a.plan, past)
 	var err error
-	if skipsComparison || isSettled {
+	compares := !skipsComparison && !isSettled
+	if !compares {
 		brief, cancel := context.WithTimeout(ctx, stateTimeout)
 		defer cancel()
 		a.Account, err = verify.KnownAccount(brief, a.judge)
-	} else {
+		// Without a store, only a new comparison shows that the connector has copied a truncated source again.
+		compares = a.judge.Store == nil && slices.ContainsFunc(offsetmap.Accept(a.lostBeforeCutover(), a.waivers), isBlocking)
+	}
+	if compares {
 		a.Account, err = m.readAccount(ctx, a.judge)
 	}
 	if h.FirstConfig != nil {

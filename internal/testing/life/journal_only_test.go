@@ -48,17 +48,24 @@ func TestJournalOnly_FindsATruncationBelowTheCutoverOffsets(t *testing.T) {
 }
 
 func TestJournalOnly_FindsATruncationAfterTheRollbackHasStoppedTheConnector(t *testing.T) {
-	withoutOracle(t, func(l *life) {
-		c := l.withJournalOnly()
-		c.watch()
-		l.must(l.rollBack(workspace.RollbackOptions{}, &process{}))
-		l.truncate(l.target, firstOrders, 0)
-		c.wantLossBeforeCutover()
-	})
+	for name, lose := range map[string]func(*life){
+		"source": func(l *life) { l.truncate(l.source, firstOrders, l.cutoverOffset()-2); l.write("orders", 60) },
+		"target": func(l *life) { l.truncate(l.target, firstOrders, 0) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			withoutOracle(t, func(l *life) {
+				c := l.withJournalOnly()
+				c.watch()
+				l.must(l.rollBack(workspace.RollbackOptions{}, &process{}))
+				lose(l)
+				c.wantLossBeforeCutover()
+			})
+		})
+	}
 }
 
 // Each comparison must find the truncation again, because nothing else remembers that the copy begins earlier now.
-func TestJournalOnly_KeepsProvingACopyThatHasRewoundBelowTheCutoverOffsets(t *testing.T) {
+func TestJournalOnly_ProvesAndRollsBackACopyThatHasRewoundBelowTheCutoverOffsets(t *testing.T) {
 	for _, hasCheckpoint := range []bool{false, true} {
 		withoutOracle(t, func(l *life) {
 			c := l.withJournalOnly()
@@ -71,6 +78,10 @@ func TestJournalOnly_KeepsProvingACopyThatHasRewoundBelowTheCutoverOffsets(t *te
 				l.writeCommitted(15)
 				c.watch()
 			}
+			back, err := c.Rollback(l.ctx, c.plan, migration.RollbackOptions{})
+			l.must(err)
+			_, err = c.CommitBoundary(l.ctx, c.plan, back.Boundary, migration.GroupFailback{Group: "job", FlinkStopped: toOldSavepoint.FlinkStopped})
+			l.must(err)
 		})
 	}
 }
