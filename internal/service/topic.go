@@ -73,6 +73,9 @@ func (s *Snapshot) Topic(name string, config connectrest.Config) *Topic {
 	t.isTargetHidden = s.hiddenTargets[t.Target]
 	t.IsForgotten = t.Adopted && s.Record.Origin == "" && !s.MustExist && !s.Unverified
 	t.beginsAtZero = s.beginsAtZero(t, found)
+	if s.IsOlderThanCopy(t) && slices.Contains(s.Cutover.Added, name) { // the journal knows this even after the state was lost
+		t.OlderPartitions = cmp.Or(t.OlderPartitions, s.Cutover.Existing[t.SourceTopic.ID.String()])
+	}
 	if progress, found := s.Progress.Topics[name]; found && progress.Epoch == t.Epoch {
 		t.takeProgress(progress)
 	}

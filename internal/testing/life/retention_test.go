@@ -111,6 +111,18 @@ func TestWatch_ReportsTheExpiredStartOfANewPartitionOfATopicThatWasAddedByHand(t
 	})
 }
 
+func TestWatch_ReportsTheExpiredStartOfANewPartitionOfAnAddedTopicAfterLostState(t *testing.T) {
+	afterCutover(t, func(l *life) {
+		c := l.files()
+		c.topics = toggled(c.topics, "refunds")
+		l.commit(c)
+		l.must(l.update(migration.UpdateOptions{}, &process{}))
+		l.must(l.target.DeleteTopic(stateTopic))
+		l.compareRecords()
+		l.loseStartOfNewPartition("refunds", true)
+	})
+}
+
 func TestWatch_ReportsExpiredRecordsAsLostOnlyForTheTaskThatHasFailed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		liveOn(t, servers{flushInterval: time.Hour}, earliestSeed, func(l *life) {
