@@ -208,7 +208,8 @@ func (k *checkpointFile) addTo(p *service.Proofs) {
 func (k *checkpointFile) update(ctx context.Context, marks []verify.Mark) {
 	cutover := cutoverOffsets(k.plan)
 	for _, m := range marks {
-		if m.Mark.Window < service.ValueOf(cutover[m.Source]) { // after a truncation of the source; a checkpoint begins at the cutover offsets
+		// A truncation of the source can move a mark below the cutover offset. The next watch would refuse that checkpoint.
+		if m.Mark.Window < service.ValueOf(cutover[m.Source]) {
 			continue
 		}
 		k.marks[m.Source] = m.Mark

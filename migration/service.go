@@ -51,9 +51,9 @@ type Service struct {
 //
 // If the brokers deny the topic, the steps use [Service.Dir] instead, and say so. Package workspace always uses this option.
 //
-// By default, the plan and the journal are all that is remembered. After a leader election, the status is then proven again
-// only after a watch of the whole plan, which needs [WatchOptions.Checkpoint] once the source has deleted the records at the
-// cutover offsets. A source that was truncated below those offsets needs this option, for its repair and for a new proof.
+// By default, the plan and the journal are all that is remembered. In that case, watch the whole plan again after each
+// leader election. That watch needs [WatchOptions.Checkpoint] if the source has deleted the records at the cutover offsets.
+// If the source was truncated below the cutover offsets, use WithService to repair the copy and to get a proven status.
 func WithService(s Service) Option {
 	return func(m *Migration) {
 		s.Topic = cmp.Or(s.Topic, statetopic.Default)
@@ -235,8 +235,9 @@ func proofsOf(plan *offsetmap.Plan, h *history.Plan) service.Proofs {
 	_, p.OtherWriter = h.Proofs.OtherWriters()
 	if complete := h.Proofs.Complete; complete != nil && h.Proven && len(h.Proofs.Unprovable) == 0 {
 		p.ProvenAt = complete.At
+		// If a shard has proven later offsets, these epochs may have ended before them, which would look like a truncation.
 		if !slices.ContainsFunc(complete.Added, func(a journal.AddedPartition) bool { return a != h.Proofs.Added[a.TopicPartition] }) {
-			p.SourceEpochs, p.TargetEpochs = complete.SourceEpochs, complete.TargetEpochs // no shard has proven later offsets
+			p.SourceEpochs, p.TargetEpochs = complete.SourceEpochs, complete.TargetEpochs
 		}
 	}
 	for tp, added := range h.Proofs.Added {
