@@ -14,11 +14,12 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/steps/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // This file keeps leader epochs in the journal, so that a truncation is found although no state topic remembers them.
 
-// epochsTimeout is short because copying is paused, and a plan or a start can do without the epochs.
+// epochsTimeout is short because copying is paused, and a start can do without the epochs.
 const epochsTimeout = 3 * time.Second
 
 // leaderEpochs returns the current epochs by topic, or none. Call it after reading the offsets,
@@ -27,6 +28,17 @@ func leaderEpochs(ctx context.Context, c Cluster, topics []string) map[string][]
 	ctx, cancel := context.WithTimeout(ctx, epochsTimeout)
 	defer cancel()
 	return verify.LeaderEpochs(ctx, service.Cluster{Admin: c.Admin}, topics)
+}
+
+// epochsOfPlan returns the source's epochs. They were read before its offsets and records, so they show any truncation that the checks have not seen.
+func epochsOfPlan(facts preflight.Facts) map[string][]int32 {
+	source := map[string][]int32{}
+	for _, topic := range facts.Topics {
+		if epochs, found := valueOf(facts.Source).LeaderEpochs[topic]; found {
+			source[topic] = epochs
+		}
+	}
+	return source
 }
 
 // epochsOfStart returns the epochs in which the offsets of a start were read, as far as they are known.

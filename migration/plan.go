@@ -112,8 +112,6 @@ type checkResult struct {
 	sample     journal.JobSample
 	foundGroup *offsetmap.Group
 	body       offsetmap.Body // set only by checkAndPlan
-	// sourceEpochs are from before the checks, so they show any truncation that the checks have not seen.
-	sourceEpochs map[string][]int32
 }
 
 // Preflight runs every check and computes the offset of every partition. It writes
@@ -162,7 +160,7 @@ func (m *Migration) makePlan(ctx context.Context, req planInput) (*offsetmap.Pla
 			return nil, err
 		}
 		e := planEntry(plan)
-		e.SourceEpochs = result.sourceEpochs
+		e.SourceEpochs = epochsOfPlan(result.facts)
 		if err := m.journal(ctx, e); err != nil {
 			return nil, err
 		}
@@ -211,10 +209,6 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 		return none, err
 	}
 	probe := m.surveyProbe(req, from)
-	var sourceEpochs map[string][]int32
-	if !req.Running {
-		sourceEpochs = leaderEpochs(ctx, m.source, probe.Topics)
-	}
 	toClear, err := m.assumeCleared(ctx, req, &probe)
 	if err != nil {
 		return none, err
@@ -324,7 +318,7 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	if report.Err() != nil {
 		report.Rows = nil
 	}
-	return checkResult{oldOffsets: from, facts: facts, report: report, sample: assessed.sample, foundGroup: foundGroup, sourceEpochs: sourceEpochs}, nil
+	return checkResult{oldOffsets: from, facts: facts, report: report, sample: assessed.sample, foundGroup: foundGroup}, nil
 }
 
 // attestsStop reports whether the attestations say how the job has ended.

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -258,5 +260,37 @@ func TestSampledRecordsAreNeverStored(t *testing.T) {
 	}
 	if strings.Contains(log.String(), "order 0-") {
 		t.Error("the log holds a record's value")
+	}
+}
+
+// failsOnce answers its first request for metadata with an error.
+type failsOnce struct {
+	migration.Admin
+	hasFailed *atomic.Bool
+}
+
+func (a failsOnce) Metadata(ctx context.Context, topics ...string) (kadm.Metadata, error) {
+	if a.hasFailed.CompareAndSwap(false, true) {
+		return kadm.Metadata{}, context.DeadlineExceeded
+	}
+	return a.Admin.Metadata(ctx, topics...)
+}
+
+// Without the epochs, nothing would find a truncation between the plan and the start.
+func TestNoPlanLacksTheLeaderEpochsOfTheSource(t *testing.T) {
+	t.Parallel()
+	w := prepared(t)
+	if _, err := w.steps.Create(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	w.steps = w.migration(failsOnce{w.source.admin, new(atomic.Bool)})
+	if _, err := w.steps.MakePlan(t.Context(), w.requestFrom("20", "32")); !errors.As(err, new(*offsetmap.BlockedError)) {
+		t.Errorf("got %v, want a blocked plan", err)
+	}
+	if _, err := w.steps.MakePlan(t.Context(), w.requestFrom("20", "32")); err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(map[string][]int32{"orders": {0, 0, 0}}, w.findEntry(journal.OpPlan, journal.PhaseDone).SourceEpochs); diff != "" {
+		t.Errorf("the epochs of the plan (-want +got):\n%s", diff)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -169,6 +170,8 @@ type Cluster struct {
 	// Topics holds all topics that the client may describe. It also holds the topics that
 	// were requested by name but are missing or unreadable: see [Topic.Err].
 	Topics map[string]Topic
+	// LeaderEpochs has the leader epoch of each partition, by the name of its topic. An epoch is -1 if the brokers report none.
+	LeaderEpochs map[string][]int32
 }
 
 // Topic is one topic of a Cluster.
@@ -228,7 +231,7 @@ func readCluster(ctx context.Context, admin Admin, names []string) (Cluster, err
 	if err != nil {
 		return Cluster{}, err
 	}
-	c := Cluster{ClusterID: all.ClusterID, Brokers: all.Brokers, Topics: make(map[string]Topic, len(all.Topics))}
+	c := Cluster{ClusterID: all.ClusterID, Brokers: all.Brokers, Topics: make(map[string]Topic, len(all.Topics)), LeaderEpochs: all.LeaderEpochs}
 	for name, t := range all.Topics {
 		c.Topics[name] = Topic(t)
 	}
@@ -247,6 +250,7 @@ func readCluster(ctx context.Context, admin Admin, names []string) (Cluster, err
 		}
 		c.Topics[name] = Topic(t)
 	}
+	maps.Copy(c.LeaderEpochs, asked.LeaderEpochs)
 	return c, nil
 }
 
