@@ -108,7 +108,7 @@ func startEpochs(h *history.Plan, name string, t statetopic.Topic) map[int32]sta
 	return all
 }
 
-// hasNewEpochs reports whether the watcher has proven the copy after an election, and the journal lacks that proof.
-func (w *watcher) hasNewEpochs() bool {
-	return w.epochs != nil && !w.epochs.equal(journaledEpochs(w.past.Plan(w.plan.Digest).Proofs.Complete))
+// hasNewEpochs reports whether the watcher's last proof is a complete one after an election, and the journal lacks it.
+func (w *watcher) hasNewEpochs(last *Proof) bool {
+	return w.epochs != nil && last.isComplete() && !w.epochs.equal(journaledEpochs(w.past.Plan(w.plan.Digest).Proofs.Complete))
 }

@@ -135,7 +135,7 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 			// accepts only proofs that the journal records.
 			verdict = errors.Join(verdict, w.record(ctx, before, nil))
 		}
-		if journaled == nil || m.differsForJournal(journaled, last) || w.hasNewEpochs() {
+		if journaled == nil || m.differsForJournal(journaled, last) || w.hasNewEpochs(last) {
 			journaled, verdict = last, w.record(ctx, last, verdict)
 		}
 		if o.Round != nil {
@@ -215,7 +215,7 @@ func (m *Migration) FollowOnce(ctx context.Context, plan *offsetmap.Plan, o Foll
 		return p, nil
 	case !isCopying(m.readJournal(ctx), plan): // another process has taken over meanwhile
 		return nil, nil //nolint:nilnil // see above
-	case !isFault(verdict) && !history.FoundEveryRecord(p.Outcome), m.isSaved(p, path) && !w.hasNewEpochs():
+	case !isFault(verdict) && !history.FoundEveryRecord(p.Outcome), m.isSaved(p, path) && !w.hasNewEpochs(p):
 		return p, nil
 	}
 	if err := w.record(ctx, p, verdict); errors.Is(err, ErrNotJournaled) {

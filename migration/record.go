@@ -82,8 +82,6 @@ func proofEntry(p *Proof, earlier []journal.Entry, ids map[string]offsetmap.Topi
 	if p.Shard != nil {
 		e.Shard = p.Shard.String()
 	}
-	found := history.FoundEveryRecord(p.Outcome)
-	lacksNothing := found || p.Outcome == history.OutcomeNothingToCopy
 	for _, one := range p.Partitions {
 		end := journal.PartitionEnd{TopicPartition: one.TopicPartition, End: one.End}
 		switch one.Outcome {
@@ -94,13 +92,13 @@ func proofEntry(p *Proof, earlier []journal.Entry, ids map[string]offsetmap.Topi
 		}
 		if one.Added {
 			added := journal.AddedPartition{TopicPartition: one.TopicPartition, TopicID: ids[one.Topic]}
-			if p.ReachesEnd() && lacksNothing {
+			if p.lacksNothing() {
 				added.Proven = one.End
 			}
 			e.Added = append(e.Added, added)
 		}
 	}
-	if !found {
+	if !history.FoundEveryRecord(p.Outcome) {
 		return e, nil
 	}
 	e.Duplicates = p.Repeated
@@ -110,6 +108,11 @@ func proofEntry(p *Proof, earlier []journal.Entry, ids map[string]offsetmap.Topi
 		}
 	}
 	return e, nil
+}
+
+// lacksNothing reports whether a proof has compared its partitions to their ends, and has found all their records, if they have any.
+func (p *Proof) lacksNothing() bool {
+	return p.ReachesEnd() && (history.FoundEveryRecord(p.Outcome) || p.Outcome == history.OutcomeNothingToCopy)
 }
 
 // isComplete reports whether a proof has found every record of every partition.

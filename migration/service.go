@@ -213,7 +213,7 @@ func applyNewStarts(r *statetopic.Record, starts map[string]history.NewStart) {
 
 // proofsOf returns what the journal's proofs of a plan have found.
 func proofsOf(plan *offsetmap.Plan, h *history.Plan) service.Proofs {
-	p := service.Proofs{Failed: map[offsetmap.TopicPartition]service.Failure{}, Added: map[offsetmap.TopicPartition]int64{}, TopicIDs: map[string]offsetmap.TopicID{}}
+	p := service.Proofs{Failed: map[offsetmap.TopicPartition]service.Failure{}, Added: map[offsetmap.TopicPartition]service.AddedProof{}, TopicIDs: map[string]offsetmap.TopicID{}}
 	p.RepairedUntil = h.Proofs.RepairedUntil
 	for _, e := range h.Proofs.Failed {
 		faults := e.Faults
@@ -235,13 +235,10 @@ func proofsOf(plan *offsetmap.Plan, h *history.Plan) service.Proofs {
 	_, p.OtherWriter = h.Proofs.OtherWriters()
 	if complete := h.Proofs.Complete; complete != nil && h.Proven && len(h.Proofs.Unprovable) == 0 {
 		p.ProvenAt = complete.At
-		// If a shard has proven later offsets, these epochs may have ended before them, which would look like a truncation.
-		if !slices.ContainsFunc(complete.Added, func(a journal.AddedPartition) bool { return a != h.Proofs.Added[a.TopicPartition] }) {
-			p.SourceEpochs, p.TargetEpochs = complete.SourceEpochs, complete.TargetEpochs
-		}
 	}
 	for tp, added := range h.Proofs.Added {
-		p.Added[tp], p.TopicIDs[tp.Topic] = service.ValueOf(added.Proven), added.TopicID
+		p.Added[tp] = service.AddedProof{End: service.ValueOf(added.Proven), SourceEpochs: added.Entry.SourceEpochs, TargetEpochs: added.Entry.TargetEpochs}
+		p.TopicIDs[tp.Topic] = added.TopicID
 	}
 	return p
 }

@@ -172,7 +172,7 @@ type watcher struct {
 	wasIdle  bool
 	topicIDs map[string]offsetmap.TopicID // of the last comparison's source topics
 	lag      lagSeries
-	// epochs are those of the last comparison that found every record of the plan. They are nil if a state topic keeps them.
+	// epochs are those of the last comparison that found every record of its partitions. They are nil if a state topic keeps them.
 	epochs *epochs
 
 	tasksDue      time.Time // when checkTasks asks the worker next
@@ -259,7 +259,7 @@ func (w *watcher) record(ctx context.Context, p *Proof, verdict error) error {
 	if w.isNoted {
 		e.Topics = w.m.stateTopics()
 	}
-	if w.epochs != nil && p.isComplete() {
+	if w.epochs != nil && p.lacksNothing() {
 		e.SourceEpochs, e.TargetEpochs = w.epochs.source, w.epochs.target
 	}
 	return w.m.record(ctx, e, verdict)

@@ -63,7 +63,7 @@ func (w *watcher) prove(ctx context.Context) (*Proof, error) {
 	}
 	p.Causes = append(w.findCauses(ctx, v.Report), p.Causes...)
 	w.topicIDs = v.TopicIDs
-	if p.isComplete() && !w.m.hasStateTopic() {
+	if p.lacksNothing() && !w.m.hasStateTopic() {
 		w.epochs = new(comparedEpochs(v))
 	}
 	if now != nil {

@@ -36,9 +36,7 @@ type Proofs struct {
 	// ProvenAt is when one found every record of the plan's partitions, and of the Added ones up to an
 	// offset. It is zero if the store has been given that proof.
 	ProvenAt time.Time
-	Added    map[offsetmap.TopicPartition]int64
-	// SourceEpochs and TargetEpochs have the leader epochs in which the added partitions were proven, by the name of each topic.
-	SourceEpochs, TargetEpochs map[string][]int32
+	Added    map[offsetmap.TopicPartition]AddedProof
 	// TopicIDs has the ids of the topics of the added partitions.
 	TopicIDs map[string]offsetmap.TopicID
 	Failed   map[offsetmap.TopicPartition]Failure
@@ -50,6 +48,13 @@ type Proofs struct {
 	OtherWriter bool
 	// Marks is the saved progress of the last one.
 	Marks map[offsetmap.TopicPartition]proof.Mark
+}
+
+// An AddedProof has found every record of an added partition before a source offset.
+type AddedProof struct {
+	End int64
+	// SourceEpochs and TargetEpochs have the leader epochs of that proof, by the name of each topic.
+	SourceEpochs, TargetEpochs map[string][]int32
 }
 
 // A Failure is a fault that a proof has found somewhere before a source offset.
@@ -221,15 +226,15 @@ func (t *Topic) importMatches(proofs *Proofs) {
 	for _, partition := range t.Partitions() {
 		tp, at := t.SourceOf(partition), t.Partition(partition)
 		_, isPlanned := t.Start[partition]
-		end, isAdded := proofs.Added[tp]
+		added, isAdded := proofs.Added[tp]
 		isProven := !proofs.ProvenAt.IsZero() && (isPlanned || isAdded)
 		m, hasMark := proofs.Marks[tp]
 		switch {
 		case hasMark && !m.HasFaults():
 			at = markedProgress(at, m)
 		case isProven && isAdded: // the journal does not say where the copies of its first records end
-			epochs := statetopic.LeaderEpochs{Source: EpochOf(proofs.SourceEpochs[t.Name], partition), Target: EpochOf(proofs.TargetEpochs[t.Target], partition)}
-			at = statetopic.Opened(ledger.Open(end, statetopic.Position{Source: end}.In(epochs)))
+			epochs := statetopic.LeaderEpochs{Source: EpochOf(added.SourceEpochs[t.Name], partition), Target: EpochOf(added.TargetEpochs[t.Target], partition)}
+			at = statetopic.Opened(ledger.Open(added.End, statetopic.Position{Source: added.End}.In(epochs)))
 			at.IsRecounting = true
 		case !at.Ledger.IsOpen():
 			continue

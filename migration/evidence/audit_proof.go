@@ -118,7 +118,7 @@ func (a *audit) addedNotInProof(p *migration.Proof, recorded history.Proofs) *en
 	if b, err := migration.DecodeFailbackOffsets(a.file(RoleBoundary)); err == nil { // boundaryPoint reports an error
 		for _, r := range b.Partitions {
 			if r.Added && r.Copied > 0 {
-				known[r.TopicPartition] = journal.AddedPartition{}
+				known[r.TopicPartition] = history.AddedProof{}
 			}
 		}
 	}

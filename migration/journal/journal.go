@@ -81,7 +81,7 @@ type Entry struct {
 	// TargetIDs is set by a start. It has the id of each target topic, by the name of its source topic.
 	// After a repair, an update has the ids that have changed. An id is zero if it is no longer known.
 	TargetIDs map[string]offsetmap.TopicID `json:"targetIds,omitempty"`
-	// SourceEpochs and TargetEpochs are set by a start, and by a complete proof without a state topic. They have the leader epoch of each
+	// SourceEpochs and TargetEpochs are set by a start, and by a proof that lacks no record if there is no state topic. They have the leader epoch of each
 	// partition, by the name of its topic, so that a later truncation can be found. An epoch is -1 if the brokers report none. Older journals lack them.
 	// A plan has those of the source, which its start repeats.
 	SourceEpochs map[string][]int32 `json:"sourceEpochs,omitempty"`

@@ -24,7 +24,7 @@ type Proofs struct {
 	// Unprovable are the other such proofs, in which records were gone before they were compared.
 	Unprovable []journal.Entry
 	// Added has the last complete proof of each added partition.
-	Added map[offsetmap.TopicPartition]journal.AddedPartition
+	Added map[offsetmap.TopicPartition]AddedProof
 	// Complete is the last proof that found every record of every partition, or nil.
 	Complete *journal.Entry
 	// topicIDs has the first known id of each topic with added partitions. Only a complete
@@ -42,9 +42,15 @@ type Proofs struct {
 	Last *journal.Entry
 }
 
+// An AddedProof is the proof of an added partition, with the entry that records it.
+type AddedProof struct {
+	journal.AddedPartition
+	Entry *journal.Entry
+}
+
 func newProofs() Proofs {
 	return Proofs{
-		Added:      map[offsetmap.TopicPartition]journal.AddedPartition{},
+		Added:      map[offsetmap.TopicPartition]AddedProof{},
 		duplicates: map[string]int64{}, Foreign: map[string]int64{}, writing: map[string]string{},
 	}
 }
@@ -52,7 +58,7 @@ func newProofs() Proofs {
 // add records an entry of the plan.
 func (h *Proofs) add(e *journal.Entry) {
 	for _, p := range e.Added {
-		h.addPartition(p)
+		h.addPartition(p, e)
 	}
 	switch e.Act {
 	case journal.OpAcknowledge:
@@ -102,10 +108,10 @@ func (h *Proofs) RepairedBy(at time.Time) (files []string) {
 // IsInStore reports whether a proof or an acknowledgement is also in a state topic, which its entry then names.
 func IsInStore(e *journal.Entry) bool { return len(e.Topics) > 0 }
 
-func (h *Proofs) addPartition(p journal.AddedPartition) {
+func (h *Proofs) addPartition(p journal.AddedPartition, e *journal.Entry) {
 	end, proven := p.Proven.Value()
 	if proven {
-		h.Added[p.TopicPartition] = p
+		h.Added[p.TopicPartition] = AddedProof{p, e}
 	}
 	if h.topicIDs == nil {
 		h.topicIDs = map[string]offsetmap.TopicID{}

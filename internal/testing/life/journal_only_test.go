@@ -117,20 +117,25 @@ func TestJournalOnly_FollowRecordsItsProofAfterACleanElection(t *testing.T) {
 }
 
 func TestJournalOnly_FindsATruncationOfAnAddedPartition(t *testing.T) {
-	withoutOracle(t, func(l *life) {
-		added := l.widen("orders")
-		for range 4 {
-			l.writeCommitted(1)
-		}
-		c := l.withJournalOnly()
-		c.watch()
-		c.wantStage(migration.StageProven)
-		l.stopByHand()
-		l.truncate(l.source, added, 2)
-		l.write("orders", 5)
-		l.resumeByHand()
-		c.wantTruncation()
-	})
+	for name, lastProof := range map[string]migration.Shard{"after a complete proof": {}, "after the proof of a shard": {Of: 1}} {
+		t.Run(name, func(t *testing.T) {
+			withoutOracle(t, func(l *life) {
+				added, c := l.widen("orders"), l.withJournalOnly()
+				for _, c.shard = range []migration.Shard{{}, lastProof} {
+					for range 4 {
+						l.writeCommitted(1)
+					}
+					c.watch()
+					c.wantStage(migration.StageProven)
+				}
+				l.stopByHand()
+				l.truncate(l.source, added, 2)
+				l.write("orders", 10)
+				l.resumeByHand()
+				c.wantTruncation()
+			})
+		})
+	}
 }
 
 func TestJournalOnly_NamesTheOptionThatARepairNeeds(t *testing.T) {
@@ -156,6 +161,7 @@ type journalOnly struct {
 	l          *life
 	plan       *offsetmap.Plan
 	checkpoint migration.CheckpointStore
+	shard      migration.Shard
 }
 
 func (l *life) withJournalOnly() journalOnly {
@@ -177,7 +183,7 @@ func (l *life) withJournalOnly() journalOnly {
 
 func (c journalOnly) watch() {
 	c.l.t.Helper()
-	_, err := c.Watch(c.l.ctx, c.plan, migration.WatchOptions{Until: migration.UntilCaughtUp(), Checkpoint: c.checkpoint})
+	_, err := c.Watch(c.l.ctx, c.plan, migration.WatchOptions{Until: migration.UntilCaughtUp(), Checkpoint: c.checkpoint, Shard: c.shard})
 	c.l.must(err)
 }
 
