@@ -59,7 +59,7 @@ func (a *accountant) ask(ctx context.Context) {
 	}
 }
 
-// recall reads what is known without a comparison. If that fails, it returns a warning, so that an emergency rollback can continue.
+// recall reads what is known. If that fails, it returns a warning, so that an emergency rollback can continue.
 func (a *accountant) recall(ctx context.Context) []offsetmap.Finding {
 	a.read(ctx, true)
 	if a.Unverified == nil {
@@ -86,15 +86,9 @@ func (a *accountant) read(ctx context.Context, skipsComparison bool) bool {
 	}
 	a.judge.Cutover = m.cutoverOf(a.plan, past)
 	var err error
-	compares := !skipsComparison && !isSettled
-	if !compares {
-		brief, cancel := context.WithTimeout(ctx, stateTimeout)
-		defer cancel()
-		a.Account, err = verify.KnownAccount(brief, a.judge)
-		// Without a store, only a new comparison shows that the connector has copied a truncated source again.
-		compares = a.judge.Store == nil && slices.ContainsFunc(offsetmap.Accept(a.lostBeforeCutover(), a.waivers), isBlocking)
-	}
-	if compares {
+	if skipsComparison || isSettled {
+		err = a.readKnown(ctx)
+	} else {
 		a.Account, err = m.readAccount(ctx, a.judge)
 	}
 	if h.FirstConfig != nil {
@@ -105,6 +99,20 @@ func (a *accountant) read(ctx context.Context, skipsComparison bool) bool {
 	})
 	a.Unverified = cmp.Or(err, a.Unverified)
 	return true
+}
+
+// readKnown checks the logs for a truncation. It compares records only if it finds one that blocks, and there is no
+// store, because nothing else then shows that the connector has copied a truncated source again.
+func (a *accountant) readKnown(ctx context.Context) (err error) {
+	brief, cancel := context.WithTimeout(ctx, stateTimeout)
+	defer cancel()
+	a.Account, err = verify.KnownAccount(brief, a.judge)
+	if a.judge.Store == nil && slices.ContainsFunc(offsetmap.Accept(a.lostBeforeCutover(), a.waivers), isBlocking) {
+		if compared, err := a.m.readAccount(ctx, a.judge); err == nil && compared.Unverified == nil {
+			a.Account = compared
+		}
+	}
+	return err
 }
 
 func (a *accountant) unverified() offsetmap.Finding {

@@ -14,8 +14,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	stephistory "github.com/flinkmm2/flinkmm2/internal/steps/history"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -62,6 +64,21 @@ func TestJournalOnly_FindsATruncationAfterTheRollbackHasStoppedTheConnector(t *t
 			})
 		})
 	}
+}
+
+func TestJournalOnly_RemembersATruncationIfTheComparisonFails(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		c := l.withJournalOnly()
+		c.watch()
+		l.must(l.rollBack(workspace.RollbackOptions{}, &process{}))
+		l.truncate(l.target, firstOrders, 0)
+		l.worker.Inject(connecttest.Answer{Requests: connecttest.Requests{Method: "GET", Path: "/connectors/*/offsets"}})
+		unread := offsetmap.Acceptance{Check: "rollback/partition-kept", Scope: stephistory.SavepointID(c.plan.Body.Savepoint), By: "li", Reason: "the job has no other partitions"}
+		_, err := c.Failback(l.ctx, c.plan, nil, migration.Failback{Form: journal.FormOldSavepoint, FlinkStopped: toOldSavepoint.FlinkStopped, Acceptances: []offsetmap.Acceptance{unread}})
+		if err == nil || !strings.Contains(err.Error(), "rollback/lost-before-cutover") {
+			t.Errorf("got %v, want rollback/lost-before-cutover", err)
+		}
+	})
 }
 
 // Each comparison must find the truncation again, because nothing else remembers that the copy begins earlier now.
