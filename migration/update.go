@@ -185,7 +185,7 @@ func (m *Migration) journalUpdate(plan *offsetmap.Plan, past *history.View, by s
 		intent := journal.Entry{
 			Act: journal.OpUpdate, Plan: plan.Digest, Draft: u.Digest, Approved: by, Config: u.After, ConfigDigest: u.ConfigDigest, PreviousConfig: u.Before,
 			Request: m.changeRequest("/config"), Detail: english.Join(slices.Concat(m.updateOf(u).Actions, u.Keys)),
-			Topics: u.Added, OtherTopics: u.AddedIDs, Accepted: u.Waived,
+			Topics: u.Added, OtherTopics: u.AddedWidths, Accepted: u.Waived,
 		}
 		if u.Repairs {
 			intent.Supersedes = past.Plan(plan.Digest).Proofs.RepairedBy(m.now())

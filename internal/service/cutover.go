@@ -25,7 +25,7 @@ type Cutover struct {
 	Added []string
 	// OtherTopics has the ids of the source topics that the old job did not read, although they existed.
 	OtherTopics []string
-	// Existing has the number of partitions of each source topic that existed before the connector selected it, by the topic's id.
+	// Existing has the number of partitions of each source topic that existed before the connector selected it, by [TopicKey].
 	Existing map[string]int
 	// Proofs are imported once.
 	Proofs Proofs

@@ -74,7 +74,7 @@ func (s *Snapshot) Topic(name string, config connectrest.Config) *Topic {
 	t.IsForgotten = t.Adopted && s.Record.Origin == "" && !s.MustExist && !s.Unverified
 	t.beginsAtZero = s.beginsAtZero(t, found)
 	if s.IsOlderThanCopy(t) && slices.Contains(s.Cutover.Added, name) { // the journal knows this even after the state was lost
-		t.OlderPartitions = cmp.Or(t.OlderPartitions, s.Cutover.Existing[t.SourceTopic.ID.String()])
+		t.OlderPartitions = cmp.Or(t.OlderPartitions, s.Cutover.Existing[TopicKey(t.SourceTopic)])
 	}
 	if progress, found := s.Progress.Topics[name]; found && progress.Epoch == t.Epoch {
 		t.takeProgress(progress)
@@ -100,7 +100,15 @@ func (s *Snapshot) beginsAtZero(t *Topic, isRecorded bool) bool {
 
 // IsOlderThanCopy reports whether the journal shows that a topic existed before the connector selected it.
 func (s *Snapshot) IsOlderThanCopy(t *Topic) bool {
-	return s.Cutover != nil && s.Cutover.Existing[t.SourceTopic.ID.String()] > 0
+	return s.Cutover != nil && s.Cutover.Existing[TopicKey(t.SourceTopic)] > 0
+}
+
+// TopicKey identifies a topic in the journal: by its id, or by its name if the brokers have no ids.
+func TopicKey(t kafkaread.Topic) string {
+	if t.ID == NoID {
+		return t.Name
+	}
+	return t.ID.String()
 }
 
 // WithIDs returns the topic's record, with the current ids where it has none.

@@ -76,14 +76,15 @@ type Entry struct {
 	// Added are the partitions of a watch or a rollback that the plan does not have.
 	Added []AddedPartition `json:"added,omitempty"`
 	// OtherTopics is set by a start. It has the number of partitions of each source topic
-	// that the plan does not have, by topic id. An update has the same for the topics that it adds.
+	// that the plan does not have, by topic id. An update has the same for the topics that it adds,
+	// by name if the brokers have no ids.
 	OtherTopics map[string]int `json:"otherTopics,omitempty"`
 	// TargetIDs is set by a start. It has the id of each target topic, by the name of its source topic.
 	// After a repair, an update has the ids that have changed. An id is zero if it is no longer known.
 	TargetIDs map[string]offsetmap.TopicID `json:"targetIds,omitempty"`
-	// SourceEpochs and TargetEpochs are set by a start, and by a proof that lacks no record if there is no state topic. They have the leader epoch of each
-	// partition, by the name of its topic, so that a later truncation can be found. An epoch is -1 if the brokers report none. Older journals lack them.
-	// A plan has those of the source, which its start repeats.
+	// SourceEpochs and TargetEpochs are set by a start. They have the leader epoch of each partition, by the name of its topic,
+	// so that a later truncation can be found. An epoch is -1 if the brokers report none. Older journals lack them.
+	// A plan has those of the source, which its start repeats. Without a state topic, a proof that has found every record also sets them.
 	SourceEpochs map[string][]int32 `json:"sourceEpochs,omitempty"`
 	TargetEpochs map[string][]int32 `json:"targetEpochs,omitempty"`
 	// Duplicates and Supersedes are set by a watch that found every record. Duplicates is the

@@ -86,8 +86,8 @@ type Update struct {
 	Idle bool
 	// Verification is the comparison after a repair, or before the connector was deleted.
 	Verification *verify.Result
-	// AddedIDs has the number of partitions of each added topic, by its id.
-	AddedIDs map[string]int
+	// AddedWidths has the number of partitions of each added topic, by [service.TopicKey].
+	AddedWidths map[string]int
 }
 
 func (u *Update) does(actions ...Action) bool {
@@ -231,7 +231,7 @@ func (u *updater) onlyRestarts() bool {
 
 // decide reads the servers, and finds the difference.
 func decide(ctx context.Context, c *service.Connector, req Request) (*updater, error) {
-	u := &updater{Digest: "none", AddedIDs: map[string]int{}, req: req}
+	u := &updater{Digest: "none", AddedWidths: map[string]int{}, req: req}
 	var err error
 	if u.Snapshot, err = c.Read(ctx); err != nil {
 		return u, err
@@ -387,7 +387,7 @@ func (u *updater) findConfig() {
 			u.Resumed = append(u.Resumed, name)
 		default:
 			u.Added = append(u.Added, name)
-			u.AddedIDs[u.SourceCluster.Topics[name].ID.String()] = len(u.SourceCluster.Topics[name].Partitions)
+			u.AddedWidths[service.TopicKey(u.SourceCluster.Topics[name])] = len(u.SourceCluster.Topics[name].Partitions)
 		}
 	}
 	for _, name := range before {

@@ -1,6 +1,8 @@
 package history_test
 
 import (
+	"maps"
+	"math"
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/internal/steps/history"
@@ -25,6 +27,22 @@ func TestAFailedProofIsKnownInOldAndNewJournals(t *testing.T) {
 		}
 		if got := history.Of(entries, "mm2").Plan("a").ProofFailed; got != failed {
 			t.Errorf("%s: the proof has failed: %t, want %t", members, got, failed)
+		}
+	}
+}
+
+func TestAnOldUpdateWithoutTopicIDsIsAboutItsOwnTopics(t *testing.T) {
+	for topics, want := range map[string]map[string]int{
+		`"orders"`:           {"orders": 3},
+		`"orders","refunds"`: {"orders": math.MaxInt32, "refunds": math.MaxInt32},
+	} {
+		entries, err := journal.Parse([]byte(`{"at":"2026-10-15T08:00:00Z","act":"update","phase":"done","plan":"a","connector":"mm2","by":"li",` +
+			`"topics":[` + topics + `],"otherTopics":{"AAAAAAAAAAAAAAAAAAAAAA":3}}` + "\n"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := history.Of(entries, "mm2").Plan("a").OtherTopics; !maps.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", topics, got, want)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
@@ -237,9 +238,26 @@ func (r *replay) addOwnEntry(e *journal.Entry) {
 	}
 }
 
+// addedWidths returns [journal.Entry.OtherTopics] of an update. Earlier releases wrote the
+// numbers of all topics without an id under the zero id, so that only the last one is left.
+func addedWidths(e *journal.Entry) map[string]int {
+	width, lacksIDs := e.OtherTopics[offsetmap.TopicID{}.String()]
+	if !lacksIDs {
+		return e.OtherTopics
+	}
+	if len(e.Topics) > 1 {
+		width = math.MaxInt32 // any partition may have existed
+	}
+	byName := map[string]int{}
+	for _, name := range e.Topics {
+		byName[name] = width
+	}
+	return byName
+}
+
 func (r *replay) addUpdate(e *journal.Entry) {
 	r.AddedTopics = append(r.AddedTopics, e.Topics...)
-	maps.Copy(r.OtherTopics, e.OtherTopics)
+	maps.Copy(r.OtherTopics, addedWidths(e))
 	maps.Copy(r.TargetIDs, e.TargetIDs)
 	starts := map[string]NewStart{}
 	for _, c := range e.CameTo {

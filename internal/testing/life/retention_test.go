@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -121,6 +122,29 @@ func TestWatch_ReportsTheExpiredStartOfANewPartitionOfAnAddedTopicAfterLostState
 		l.compareRecords()
 		l.loseStartOfNewPartition("refunds", true)
 	})
+}
+
+// Without ids, only their names tell the added topics apart.
+func TestWatch_KnowsTheNewPartitionsOfEachAddedTopicOnOldBrokers(t *testing.T) {
+	for name, otherWidth := range map[string]int32{"the other topic is narrower": 1, "the other topic is wider": 4} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				liveOn(t, servers{oldBrokers: true}, cutoverSeed, func(l *life) {
+					l.must(l.source.CreateTopic("zones", otherWidth, nil))
+					l.write("refunds", 8)
+					l.expire(partition{"refunds", 1}, 6)
+					c := l.files()
+					c.topics = slices.Concat(c.topics, []string{"refunds", "zones"})
+					l.commit(c)
+					l.must(l.update(migration.UpdateOptions{}, &process{}))
+					l.must(l.target.DeleteTopic(stateTopic))
+					l.writeCommitted(1)
+					l.must(l.watch(migration.Until{}))
+					l.loseStartOfNewPartition("refunds", true)
+				}, func(l *life) { l.window = time.Hour })
+			})
+		})
+	}
 }
 
 func TestWatch_ReportsExpiredRecordsAsLostOnlyForTheTaskThatHasFailed(t *testing.T) {
