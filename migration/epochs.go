@@ -30,7 +30,7 @@ func leaderEpochs(ctx context.Context, c Cluster, topics []string) map[string][]
 	return verify.LeaderEpochs(ctx, service.Cluster{Admin: c.Admin}, topics)
 }
 
-// epochsOfPlan returns the source's epochs. They were read before its offsets and records, so they show any truncation that the checks have not seen.
+// epochsOfPlan returns the source's epochs from before the checks read any record, so that a truncation during the checks is found later.
 func epochsOfPlan(facts preflight.Facts) map[string][]int32 {
 	source := map[string][]int32{}
 	for _, topic := range facts.Topics {
