@@ -7,7 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/base/parallel"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
@@ -51,6 +53,51 @@ func (m *Migration) epochsOfStart(ctx context.Context, plan *offsetmap.Plan) (so
 	)
 	maps.Copy(source, m.readJournal(ctx).Plan(plan.Digest).SourceEpochs)
 	return source, target
+}
+
+// concurrentEpochRequests limits the requests after a restart of the brokers, which gives every partition a new epoch.
+const concurrentEpochRequests = 16
+
+// truncatedSincePlan returns the offsets, below the cutover offsets, at which elections have truncated the source since the plan.
+// The error is about the partitions that could not be checked.
+func (m *Migration) truncatedSincePlan(ctx context.Context, plan *offsetmap.Plan, planned map[string][]int32) (map[offsetmap.TopicPartition]int64, error) {
+	if len(planned) == 0 { // older journals lack them
+		return nil, nil //nolint:nilnil // nothing is truncated
+	}
+	ctx, cancel := context.WithTimeout(ctx, stateTimeout)
+	defer cancel()
+	now, err := kafkaread.Topics(ctx, m.source.Admin, topicsOf(plan)...)
+	elected := collect.Without(plan.Body.Rows, func(row offsetmap.Row) bool {
+		before, after := service.EpochOf(planned[row.Topic], row.Partition), service.EpochOf(now.LeaderEpochs[row.Topic], row.Partition)
+		return before == nil || after == nil || *after <= *before
+	})
+	if len(elected) == 0 {
+		return nil, err
+	}
+	client, err := kafkaread.NewClient(m.source.Options...)
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	fetcher := kafkaread.NewFetcher(client)
+	fetcher.Prepare(ctx, topicsOf(plan)...)
+	ends, errs := make([]int64, len(elected)), make([]error, len(elected))
+	parallel.Each(len(elected), concurrentEpochRequests, func(i int) {
+		row := elected[i]
+		ends[i], errs[i] = fetcher.EpochEnd(ctx, row.TopicPartition, planned[row.Topic][row.Partition])
+	})
+	logs, err := kafkaread.Ranges(ctx, m.source.Admin, topicsOf(plan)...)
+	truncated := map[offsetmap.TopicPartition]int64{}
+	for i, row := range elected {
+		end, isKnown := logs[row.TopicPartition].End.Value()
+		if errs[i] == nil && ends[i] >= 0 { // otherwise only a log that is still too short shows it
+			end, isKnown = ends[i], true
+		}
+		if isKnown && end < service.ValueOf(row.Next) {
+			truncated[row.TopicPartition] = end
+		}
+	}
+	return truncated, cmp.Or(append(errs, err)...)
 }
 
 // epochs are the leader epochs of a journal entry. See [journal.Entry.SourceEpochs].

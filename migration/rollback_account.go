@@ -35,6 +35,8 @@ type accountant struct {
 	verify.Account // the last answer
 	// hasNoStart says that the journal does not show where a comparison would begin.
 	hasNoStart bool
+	// truncated has the offsets, below the cutover offsets, at which the source was truncated, if the connector never ran.
+	truncated map[offsetmap.TopicPartition]int64
 	// ofJob selects the topics with which the connector has replaced the job. It is nil if those are not known.
 	ofJob *mm2config.Selector
 }
@@ -73,7 +75,7 @@ func (a *accountant) unchecked() error {
 	return fmt.Errorf("the logs could not be checked for a truncation: %w", a.Unverified)
 }
 
-// read does nothing, and returns false, for a connector that never ran for the plan.
+// read returns false, and has no account, for a connector that never ran for the plan.
 func (a *accountant) read(ctx context.Context, skipsComparison bool) bool {
 	m := a.m
 	past := m.readJournal(ctx)
@@ -81,11 +83,16 @@ func (a *accountant) read(ctx context.Context, skipsComparison bool) bool {
 	// Without a store, the rollback's comparison would begin at the cutover offsets again.
 	isSettled := (h.ReturnedToFlink || h.RollbackDone) && a.judge.Store == nil
 	a.hasNoStart = !h.Resumed || h.Start == nil || h.StartConflict || h.OtherStarted != ""
+	var err error
+	if neverRan := !h.Resumed && !h.StartConflict && h.OtherStarted == ""; neverRan {
+		if a.truncated, err = m.truncatedSincePlan(ctx, a.plan, h.SourceEpochs); err != nil { // the job must be able to resume
+			m.log.WarnContext(ctx, "the source could not be checked for a truncation since the plan", "connector", m.connector, "error", err)
+		}
+	}
 	if a.hasNoStart {
 		return false
 	}
 	a.judge.Cutover = m.cutoverOf(a.plan, past)
-	var err error
 	if skipsComparison || isSettled {
 		err = a.readKnown(ctx)
 	} else {
@@ -168,6 +175,14 @@ func (a *accountant) lostBeforeCutover() (found []offsetmap.Finding) {
 			"a log was truncated or replaced, so the target may lack the copies of up to %s before the cutover offsets; the old job does not read those again",
 			english.Count(n, "offset")))
 	}
+	places := map[string][]string{}
+	for _, tp := range collect.KeysInOrder(a.truncated) {
+		places[tp.Topic] = append(places[tp.Topic], fmt.Sprintf("%s at offset %d", tp, a.truncated[tp]))
+	}
+	for topic, where := range collect.InOrder(places) {
+		found = append(found, waivable(checkid.RollbackLostBeforeCutover, topic,
+			"the source was truncated below the cutover offsets, so the old job would skip the new records unless it resumes at the truncation: %s", strings.Join(where, ", ")))
+	}
 	return found
 }
 
@@ -194,6 +209,8 @@ func (a *accountant) blocked(ctx context.Context, found []offsetmap.Finding) err
 		return hint.Next(err, "{run:status}, and keep the connector, because the job's offsets are for a topic that no longer exists")
 	case blocks(checkid.RollbackTopicDeleted) && h.RolledBack:
 		return hint.Next(err, "{again}, with the waiver; or {run:update --dry-run --cancel-rollback}, to keep the connector")
+	case blocks(checkid.RollbackLostBeforeCutover) && len(a.truncated) > 0:
+		return hint.Next(err, "{again}, with the waiver; then start the old job at or before the truncation, and not from its last offsets")
 	case !needsRepair:
 		return err
 	case a.failure(ctx) == "" && h.RolledBack:

@@ -16,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
@@ -71,6 +72,31 @@ func electDuringWatch(t *testing.T, o workspace.WatchOptions) {
 			}
 		})
 	})
+}
+
+// The restored job would skip the records that have replaced the lost ones.
+func TestRollback_FindsATruncationBeforeTheStart(t *testing.T) {
+	for name, c := range map[string]struct{ lost, later int }{"refilled": {2, 60}, "not refilled": {2, 0}, "only at the cutover offset": {0, 60}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				live(t, cutoverSeed, func(l *life) {
+					truncated := l.cutoverOffset() - int64(c.lost)
+					l.truncate(l.source, firstOrders, truncated)
+					l.write("orders", c.later)
+					steps, o := l.withJournalOnly(), migration.RollbackOptions{}
+					if c.lost > 0 {
+						err := l.rollBack(workspace.RollbackOptions{}, &process{})
+						if want := fmt.Sprintf("orders-0 at offset %d", truncated); err == nil || !strings.Contains(err.Error(), want) {
+							t.Fatalf("got %v, want a refusal that names %s", err, want)
+						}
+						o.Acceptances = []offsetmap.Acceptance{{Check: "rollback/lost-before-cutover", Scope: "orders", By: "li", Reason: "the job starts earlier"}}
+					}
+					_, err := steps.Rollback(l.ctx, steps.plan, o)
+					l.must(err)
+				}, func(l *life) { l.cutoverUntil = migration.StageApplied })
+			})
+		})
+	}
 }
 
 func TestCutover_FindsATruncationBetweenThePlanAndTheStart(t *testing.T) {
