@@ -23,7 +23,7 @@ type Cutover struct {
 	Earlier []string
 	// Added has the topics that updates have added since.
 	Added []string
-	// OtherTopics has the ids of the source topics that the old job did not read, although they existed.
+	// OtherTopics has the [TopicKey] of each source topic that the old job did not read, although it existed.
 	OtherTopics []string
 	// Existing has the number of partitions of each source topic that existed before the connector selected it, by [TopicKey].
 	Existing map[string]int

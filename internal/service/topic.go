@@ -74,7 +74,7 @@ func (s *Snapshot) Topic(name string, config connectrest.Config) *Topic {
 	t.IsForgotten = t.Adopted && s.Record.Origin == "" && !s.MustExist && !s.Unverified
 	t.beginsAtZero = s.beginsAtZero(t, found)
 	if s.IsOlderThanCopy(t) && slices.Contains(s.Cutover.Added, name) { // the journal knows this even after the state was lost
-		t.OlderPartitions = cmp.Or(t.OlderPartitions, s.Cutover.Existing[TopicKey(t.SourceTopic)])
+		t.OlderPartitions = cmp.Or(t.OlderPartitions, s.widthBeforeCopy(t))
 	}
 	if progress, found := s.Progress.Topics[name]; found && progress.Epoch == t.Epoch {
 		t.takeProgress(progress)
@@ -99,8 +99,14 @@ func (s *Snapshot) beginsAtZero(t *Topic, isRecorded bool) bool {
 }
 
 // IsOlderThanCopy reports whether the journal shows that a topic existed before the connector selected it.
-func (s *Snapshot) IsOlderThanCopy(t *Topic) bool {
-	return s.Cutover != nil && s.Cutover.Existing[TopicKey(t.SourceTopic)] > 0
+func (s *Snapshot) IsOlderThanCopy(t *Topic) bool { return s.widthBeforeCopy(t) > 0 }
+
+// widthBeforeCopy returns the number of partitions that a topic had before the connector selected it, or 0.
+func (s *Snapshot) widthBeforeCopy(t *Topic) int {
+	if s.Cutover == nil {
+		return 0
+	}
+	return cmp.Or(s.Cutover.Existing[TopicKey(t.SourceTopic)], s.Cutover.Existing[t.SourceTopic.Name]) // an upgrade of the brokers may have given it an id
 }
 
 // TopicKey identifies a topic in the journal: by its id, or by its name if the brokers have no ids.

@@ -2,7 +2,6 @@ package history_test
 
 import (
 	"maps"
-	"math"
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/internal/steps/history"
@@ -34,7 +33,7 @@ func TestAFailedProofIsKnownInOldAndNewJournals(t *testing.T) {
 func TestAnOldUpdateWithoutTopicIDsIsAboutItsOwnTopics(t *testing.T) {
 	for topics, want := range map[string]map[string]int{
 		`"orders"`:           {"orders": 3},
-		`"orders","refunds"`: {"orders": math.MaxInt32, "refunds": math.MaxInt32},
+		`"orders","refunds"`: {"orders": 1, "refunds": 3},
 	} {
 		entries, err := journal.Parse([]byte(`{"at":"2026-10-15T08:00:00Z","act":"update","phase":"done","plan":"a","connector":"mm2","by":"li",` +
 			`"topics":[` + topics + `],"otherTopics":{"AAAAAAAAAAAAAAAAAAAAAA":3}}` + "\n"))

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
-	"math"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
@@ -238,19 +237,17 @@ func (r *replay) addOwnEntry(e *journal.Entry) {
 	}
 }
 
-// addedWidths returns [journal.Entry.OtherTopics] of an update. Earlier releases wrote the
-// numbers of all topics without an id under the zero id, so that only the last one is left.
+// addedWidths returns [journal.Entry.OtherTopics] of an update. Earlier releases wrote the numbers of all
+// topics without an id under the zero id, so only the last topic's number remains. Each other topic had at least one partition.
 func addedWidths(e *journal.Entry) map[string]int {
 	width, lacksIDs := e.OtherTopics[offsetmap.TopicID{}.String()]
 	if !lacksIDs {
 		return e.OtherTopics
 	}
-	if len(e.Topics) > 1 {
-		width = math.MaxInt32 // any partition may have existed
-	}
 	byName := map[string]int{}
-	for _, name := range e.Topics {
+	for _, name := range slices.Backward(e.Topics) {
 		byName[name] = width
+		width = 1
 	}
 	return byName
 }
