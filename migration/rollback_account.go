@@ -33,6 +33,8 @@ type accountant struct {
 	judge   *service.Connector
 
 	verify.Account // the last answer
+	// recheckErr says why a truncation in that answer could not be checked by a comparison.
+	recheckErr error
 	// hasNoStart says that the journal does not show where a comparison would begin.
 	hasNoStart bool
 	// truncated has the offsets, below the cutover offsets, at which the source was truncated, if the connector never ran.
@@ -108,14 +110,15 @@ func (a *accountant) read(ctx context.Context, skipsComparison bool) bool {
 	return true
 }
 
-// readKnown checks the logs for a truncation. It compares records only if it finds one that blocks, and there is no
-// store, because nothing else then shows that the connector has copied a truncated source again.
+// readKnown checks the logs for a truncation. It compares records only if a truncation blocks and there is no store.
+// Without a store, only a comparison shows that the connector has copied a truncated source again.
 func (a *accountant) readKnown(ctx context.Context) (err error) {
 	brief, cancel := context.WithTimeout(ctx, stateTimeout)
 	defer cancel()
 	a.Account, err = verify.KnownAccount(brief, a.judge)
 	if a.judge.Store == nil && slices.ContainsFunc(offsetmap.Accept(a.lostBeforeCutover(), a.waivers), isBlocking) {
-		if compared, err := a.m.readAccount(ctx, a.judge); err == nil && compared.Unverified == nil {
+		compared, err := a.m.readAccount(ctx, a.judge)
+		if a.recheckErr = cmp.Or(err, compared.Unverified); a.recheckErr == nil {
 			a.Account = compared
 		}
 	}
@@ -211,6 +214,9 @@ func (a *accountant) blocked(ctx context.Context, found []offsetmap.Finding) err
 		return hint.Next(err, "{again}, with the waiver; or {run:update --dry-run --cancel-rollback}, to keep the connector")
 	case blocks(checkid.RollbackLostBeforeCutover) && len(a.truncated) > 0:
 		return hint.Next(err, "{again}, with the waiver; then start the old job at or before the truncation, and not from its last offsets")
+	case blocks(checkid.RollbackLostBeforeCutover) && a.recheckErr != nil:
+		err = fmt.Errorf("it is unknown whether the connector has copied the truncated offsets again, because the comparison failed (%w): %w", a.recheckErr, err)
+		return hint.Next(err, "{again}")
 	case !needsRepair:
 		return err
 	case a.failure(ctx) == "" && h.RolledBack:

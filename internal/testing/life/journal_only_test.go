@@ -75,8 +75,8 @@ func TestJournalOnly_RemembersATruncationIfTheComparisonFails(t *testing.T) {
 		l.worker.Inject(connecttest.Answer{Requests: connecttest.Requests{Method: "GET", Path: "/connectors/*/offsets"}})
 		unread := offsetmap.Acceptance{Check: "rollback/partition-kept", Scope: stephistory.SavepointID(c.plan.Body.Savepoint), By: "li", Reason: "the job has no other partitions"}
 		_, err := c.Failback(l.ctx, c.plan, nil, migration.Failback{Form: journal.FormOldSavepoint, FlinkStopped: toOldSavepoint.FlinkStopped, Acceptances: []offsetmap.Acceptance{unread}})
-		if err == nil || !strings.Contains(err.Error(), "rollback/lost-before-cutover") {
-			t.Errorf("got %v, want rollback/lost-before-cutover", err)
+		if err == nil || !strings.Contains(err.Error(), "rollback/lost-before-cutover") || !strings.Contains(err.Error(), "the comparison failed") {
+			t.Errorf("got %v, want rollback/lost-before-cutover and the cause", err)
 		}
 	})
 }
