@@ -37,6 +37,9 @@ type RolledBack struct {
 	// already deleted, because the target topic names come from the connector's config.
 	Untouched []journal.PartitionEnd `json:"untouched"`
 	Boundary  *FailbackOffsets       `json:"boundary"` // the rollback offsets; nil unless Started
+	// Truncated has the offsets, below the cutover offsets, at which the source was truncated, sorted. Flink must resume
+	// at those offsets or lower ones, and not from its savepoint. It is nil if Started.
+	Truncated []journal.PartitionEnd `json:"truncated,omitempty"`
 	// ResumePending is true if it is unknown whether the worker received a resume request,
 	// for this plan or for an earlier wave that was resumed since. A delayed request would
 	// start the connector while Flink runs. Delete the connector after you return the
@@ -96,6 +99,7 @@ type RolledBack struct {
 //     it blocks before the connector is stopped.
 //     Waive it for [journal.FormOldSavepoint], which copies those records again.
 //   - rollback/lost-before-cutover: the target lacks copies from before the cutover offsets, which no form of failback restores.
+//     If the connector never ran, the source was truncated below those offsets: see [RolledBack.Truncated].
 //   - rollback/unverified: the comparison could not be finished. Its waiver skips the comparison, for an emergency.
 //   - rollback/topic-deleted: the source has deleted one of the plan's topics, which then gets no offsets.
 //
@@ -130,6 +134,9 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 		end := journal.Entry{Act: journal.OpRollback, Phase: journal.PhaseDone, Plan: plan.Digest, Stood: map[string]string{}}
 		if err == nil {
 			end.Accepted = slices.Concat(r.unfenced, r.operator)
+		}
+		if err == nil && !out.Started {
+			end.Accepted = append(end.Accepted, offsetmap.Accept(account.lostBeforeCutover(), o.Acceptances)...)
 		}
 		if r.seen.Settled { // even if no rollback offsets were computed
 			stored := valueOf(r.seen.Stored)
@@ -202,7 +209,7 @@ func (m *Migration) checkBeforeRollback(ctx context.Context, plan *offsetmap.Pla
 		return nil
 	}
 	h := m.readJournal(ctx).Plan(plan.Digest)
-	if h.RolledBack || h.StartConflict {
+	if h.RolledBack && h.Resumed || h.StartConflict { // without a start, no later step checks the source
 		return nil
 	}
 	account.ask(ctx)
@@ -273,6 +280,9 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goal
 	}
 	if r.lastAction != engine.Reverse {
 		out.Untouched = collect.NonNil(r.untouched)
+		for _, tp := range collect.KeysInOrder(account.truncated) {
+			out.Truncated = append(out.Truncated, journal.PartitionEnd{TopicPartition: tp, End: service.Next(account.truncated[tp])})
+		}
 		return out, nil
 	}
 	account.ask(ctx)

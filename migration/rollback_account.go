@@ -88,7 +88,7 @@ func (a *accountant) read(ctx context.Context, skipsComparison bool) bool {
 	var err error
 	if neverRan := !h.Resumed && !h.StartConflict && h.OtherStarted == ""; neverRan {
 		if a.truncated, err = m.truncatedSincePlan(ctx, a.plan, h.SourceEpochs); err != nil { // the job must be able to resume
-			m.log.WarnContext(ctx, "the source could not be checked for a truncation since the plan", "connector", m.connector, "error", err)
+			m.log.WarnContext(ctx, "the source could not be checked for a truncation, so roll back again when it answers, before you start the old job", "connector", m.connector, "error", err)
 		}
 	}
 	if a.hasNoStart {
@@ -184,7 +184,7 @@ func (a *accountant) lostBeforeCutover() (found []offsetmap.Finding) {
 	}
 	for topic, where := range collect.InOrder(places) {
 		found = append(found, waivable(checkid.RollbackLostBeforeCutover, topic,
-			"the source was truncated below the cutover offsets, so the old job would skip the new records unless it resumes at the truncation: %s", strings.Join(where, ", ")))
+			"the source was truncated below the cutover offsets: %s; the old job skips the new records unless it starts at the offsets of the truncation or at lower ones", strings.Join(where, ", ")))
 	}
 	return found
 }
@@ -213,7 +213,7 @@ func (a *accountant) blocked(ctx context.Context, found []offsetmap.Finding) err
 	case blocks(checkid.RollbackTopicDeleted) && h.RolledBack:
 		return hint.Next(err, "{again}, with the waiver; or {run:update --dry-run --cancel-rollback}, to keep the connector")
 	case blocks(checkid.RollbackLostBeforeCutover) && len(a.truncated) > 0:
-		return hint.Next(err, "{again}, with the waiver; then start the old job at or before the truncation, and not from its last offsets")
+		return hint.Next(err, "{again}, with the waiver; it then prints the offsets at which the old job must start")
 	case blocks(checkid.RollbackLostBeforeCutover) && a.recheckErr != nil:
 		err = fmt.Errorf("it is unknown whether the connector has copied the truncated offsets again, because the comparison failed (%w): %w", a.recheckErr, err)
 		return hint.Next(err, "{again}")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/internal/steps/engine"
 	"github.com/flinkmm2/flinkmm2/internal/steps/history"
@@ -144,6 +145,11 @@ func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 	}
 	out.Forms = formChoices(plan, out, measured, past.Failbacks(plan.Digest, history.Destination{}))
 	missing, _ := account.missingBeforeCutover()
+	for _, row := range plan.Body.Rows {
+		if end, isTruncated := account.truncated[row.TopicPartition]; isTruncated {
+			missing[row.Topic] += service.ValueOf(row.Next) - end
+		}
+	}
 	for _, n := range missing {
 		for i := range out.Forms {
 			out.Forms[i].Lost += n

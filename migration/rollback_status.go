@@ -23,7 +23,7 @@ func addRollback(r *statetopic.Record, plan *offsetmap.Plan, past *history.View)
 	if neverRan {
 		r.Topics = topicsAtCutover(plan)
 	}
-	usesFinal := neverRan
+	usesFinal := neverRan && !h.TruncatedBeforeStart
 	if e := h.Failback; e != nil {
 		r.RestartFrom = e.Location
 		usesFinal = e.Form == journal.FormOldSavepoint

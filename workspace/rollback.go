@@ -319,8 +319,8 @@ func (r *rollback) findOffsets(ctx context.Context, missing string) error {
 		return err
 	}
 	if r.result.Offsets == nil {
-		return hint.Blockedf("the rollback is done, and %s: %w; start Flink from its savepoint, and not from its group: %s",
-			missing, session.ErrNeverRan, session.PlannedSavepoint(r.plan))
+		resume := cmp.Or(session.ResumeAtTruncation(r.result.RolledBack), "start Flink from its savepoint, and not from its group: "+session.PlannedSavepoint(r.plan))
+		return hint.Blockedf("the rollback is done, and %s: %w; %s", missing, session.ErrNeverRan, resume)
 	}
 	s.Notef("rolled back: connector %s is STOPPED and was not deleted", r.plan.Body.Connector.Name)
 	return nil

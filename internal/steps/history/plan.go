@@ -25,6 +25,8 @@ type Plan struct {
 	Start       *journal.Entry // the record of the first start
 	FirstResume *journal.Entry // the first entry about a resume, which has the approval
 	Pause       *journal.Pause // the last measurement of the cutover's pause
+	// TruncatedBeforeStart says that a rollback before the start has found the source truncated below the cutover offsets.
+	TruncatedBeforeStart bool
 	// SourceEpochs has the leader epochs of the source when the plan was first made. Older journals lack them.
 	SourceEpochs map[string][]int32
 	// ResumeConfirmed is true if the worker has confirmed a resume.
@@ -231,6 +233,7 @@ func (r *replay) addOwnEntry(e *journal.Entry) {
 			if waived.Check == checkid.RollbackTopicDeleted {
 				r.DeletedTopics = append(r.DeletedTopics, waived.Scope)
 			}
+			r.TruncatedBeforeStart = r.TruncatedBeforeStart || waived.Check == checkid.RollbackLostBeforeCutover
 		}
 		r.RollbackDone, r.LastRollbackDone = done, done
 		r.Aborted = r.Aborted || done // a failed rerun does not undo a finished rollback

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -91,8 +92,20 @@ func TestRollback_FindsATruncationBeforeTheStart(t *testing.T) {
 						}
 						o.Acceptances = []offsetmap.Acceptance{{Check: "rollback/lost-before-cutover", Scope: "orders", By: "li", Reason: "the job starts earlier"}}
 					}
-					_, err := steps.Rollback(l.ctx, steps.plan, o)
+					back, err := steps.Rollback(l.ctx, steps.plan, o)
 					l.must(err)
+					if c.lost == 0 {
+						return
+					}
+					if advice := session.ResumeAtTruncation(back); !strings.HasSuffix(advice, fmt.Sprintf(": orders-0 at offset %d", truncated)) {
+						t.Errorf("got the advice %q, want offset %d", advice, truncated)
+					}
+					if status := fmt.Sprintf("%+v", l.status().Next); strings.Contains(status, "from savepoint") {
+						t.Errorf("got the next step %s, want none from the savepoint", status)
+					}
+					if _, err := steps.Rollback(l.ctx, steps.plan, migration.RollbackOptions{}); !errors.As(err, new(*offsetmap.BlockedError)) {
+						t.Errorf("got %v from another rollback without the waiver, want a refusal", err)
+					}
 				}, func(l *life) { l.cutoverUntil = migration.StageApplied })
 			})
 		})
