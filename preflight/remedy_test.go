@@ -217,6 +217,7 @@ func TestAScopeIsTakenForNothingThatItMayNotBe(t *testing.T) {
 		{"source/retention", "payments-0", "--entity-name <TOPIC>"},  // a topic, and a partition of one
 		{"source/retention", "elsewhere-0", "--entity-name <TOPIC>"}, // not a topic of the migration
 		{"target/other-writers", "unnamed", "describe-producers --topic unnamed "},
+		{"target/other-writers", "unnamed:7", "describe-producers --topic unnamed "},
 		{"target/retention", "unnamed", "--entity-name <TARGET-TOPIC>"},            // its target name is unknown
 		{"flink/sink-transactions", "42", "--transactional-id <TRANSACTIONAL-ID>"}, // a count
 		{"source/retention", "orders`id`", "--entity-name <TOPIC>"},

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/text/escape"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -94,6 +95,9 @@ func (f Filler) fillFinding(text string, finding offsetmap.Finding) string {
 	}
 	place, _, _ := strings.Cut(scope, ":")
 	f.place(values, place, strings.Contains(text, mirrorPartition))
+	if finding.Check == checkid.TargetOtherWriters {
+		values["<TARGET-TOPIC>"] = place
+	}
 	if finding.Wanted != "" {
 		values["<TARGET-TOPIC>"] = scope // the names lack a topic that an update adds
 		for _, placeholder := range wantedPlaceholders {
