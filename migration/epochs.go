@@ -97,7 +97,7 @@ func (m *Migration) truncatedSincePlan(ctx context.Context, plan *offsetmap.Plan
 			truncated[row.TopicPartition] = end
 		}
 	}
-	return truncated, cmp.Or(append(errs, err)...)
+	return truncated, cmp.Or(cmp.Or(errs...), err)
 }
 
 // epochs are the leader epochs of a journal entry. See [journal.Entry.SourceEpochs].

@@ -72,7 +72,7 @@ func TestJournalOnly_RemembersATruncationIfTheComparisonFails(t *testing.T) {
 		c.watch()
 		l.must(l.rollBack(workspace.RollbackOptions{}, &process{}))
 		l.truncate(l.target, firstOrders, 0)
-		l.worker.Inject(connecttest.Answer{Requests: connecttest.Requests{Method: "GET", Path: "/connectors/*/offsets"}})
+		l.worker.Inject(connecttest.Answer{Method: "GET", Path: "/connectors/*/offsets"})
 		unread := offsetmap.Acceptance{Check: "rollback/partition-kept", Scope: stephistory.SavepointID(c.plan.Body.Savepoint), By: "li", Reason: "the job has no other partitions"}
 		_, err := c.Failback(l.ctx, c.plan, nil, migration.Failback{Form: journal.FormOldSavepoint, FlinkStopped: toOldSavepoint.FlinkStopped, Acceptances: []offsetmap.Acceptance{unread}})
 		if err == nil || !strings.Contains(err.Error(), "rollback/lost-before-cutover") || !strings.Contains(err.Error(), "the comparison failed") {
