@@ -136,7 +136,8 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 			end.Accepted = slices.Concat(r.unfenced, r.operator)
 		}
 		if err == nil && !out.Started {
-			end.Accepted = append(end.Accepted, offsetmap.Accept(account.lostBeforeCutover(), o.Acceptances)...)
+			found := offsetmap.Accept(account.lostBeforeCutover(), o.Acceptances)
+			end.Accepted = append(end.Accepted, collect.Without(found, func(f offsetmap.Finding) bool { return f.Accepted == nil })...)
 		}
 		if r.seen.Settled { // even if no rollback offsets were computed
 			stored := valueOf(r.seen.Stored)
@@ -279,7 +280,7 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goal
 		out.Restored = append(out.Restored, c.TopicPartition)
 	}
 	if r.lastAction != engine.Reverse {
-		out.Untouched = collect.NonNil(r.untouched)
+		out.Untouched, out.Unverified = collect.NonNil(r.untouched), account.doubt(nil)
 		for _, tp := range collect.KeysInOrder(account.truncated) {
 			out.Truncated = append(out.Truncated, journal.PartitionEnd{TopicPartition: tp, End: service.Next(account.truncated[tp])})
 		}

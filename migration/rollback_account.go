@@ -39,6 +39,8 @@ type accountant struct {
 	hasNoStart bool
 	// truncated has the offsets, below the cutover offsets, at which the source was truncated, if the connector never ran.
 	truncated map[offsetmap.TopicPartition]int64
+	// truncatedErr says why there may be more of them. Unless a truncation is known, it does not block, because the job must be able to resume.
+	truncatedErr error
 	// ofJob selects the topics with which the connector has replaced the job. It is nil if those are not known.
 	ofJob *mm2config.Selector
 }
@@ -85,16 +87,17 @@ func (a *accountant) read(ctx context.Context, skipsComparison bool) bool {
 	// Without a store, the rollback's comparison would begin at the cutover offsets again.
 	isSettled := (h.ReturnedToFlink || h.RollbackDone) && a.judge.Store == nil
 	a.hasNoStart = !h.Resumed || h.Start == nil || h.StartConflict || h.OtherStarted != ""
-	var err error
 	if neverRan := !h.Resumed && !h.StartConflict && h.OtherStarted == ""; neverRan {
-		if a.truncated, err = m.truncatedSincePlan(ctx, a.plan, h.SourceEpochs); err != nil { // the job must be able to resume
-			m.log.WarnContext(ctx, "the source could not be checked for a truncation, so roll back again when it answers, before you start the old job", "connector", m.connector, "error", err)
+		a.truncated, a.truncatedErr = m.truncatedSincePlan(ctx, a.plan, h.SourceEpochs)
+		if a.truncatedErr != nil && h.TruncatedBeforeStart {
+			a.Unverified = fmt.Errorf("an earlier rollback has found the source truncated, and it could not be checked again: %w", a.truncatedErr)
 		}
 	}
 	if a.hasNoStart {
 		return false
 	}
 	a.judge.Cutover = m.cutoverOf(a.plan, past)
+	var err error
 	if skipsComparison || isSettled {
 		err = a.readKnown(ctx)
 	} else {
@@ -330,6 +333,8 @@ func (a *accountant) doubt(rows []offsetmap.Reverse) string {
 	switch {
 	case a.Unverified != nil:
 		return a.Unverified.Error()
+	case a.truncatedErr != nil:
+		return fmt.Sprintf("the source could not be checked for a truncation (%v); roll back again when the source is reachable, before you start the old job", a.truncatedErr)
 	case a.hasNoStart && slices.ContainsFunc(rows, func(r offsetmap.Reverse) bool { return r.Copied > 0 }):
 		return "the connector was not started for this plan alone, so its records were not compared"
 	default:

@@ -92,6 +92,8 @@ type RollbackResult struct {
 //
 // If the connector never ran, there are no offsets to give to Flink, so NewSavepoint, Group and a Form
 // with offsets return an error after the rollback is done. The error wraps [ErrNoPlan] if there is no plan.
+//
+// If the source was truncated before the start, every rollback ends with an error that says where the job must start.
 func (w *Workspace) Rollback(ctx context.Context, o RollbackOptions) (*RollbackResult, error) {
 	s, plan, err := w.planned(ctx)
 	r := &rollback{RollbackOptions: o, s: s, plan: plan}
@@ -122,7 +124,7 @@ func (w *Workspace) Rollback(ctx context.Context, o RollbackOptions) (*RollbackR
 		err = r.shareFailback(ctx)
 	}
 	r.deleteTrials(ctx)
-	canResume := err == nil || r.neverRan()
+	canResume := err == nil || r.keepsFinalSavepoint()
 	if canResume && s.Operator != nil {
 		r.result.Resume = r.resumeCommand(ctx)
 	}
@@ -153,13 +155,16 @@ func (r *rollback) stopOnly(ctx context.Context) error {
 	return r.saveJobOffsets(ctx, r.s, r.result.Offsets)
 }
 
-// neverRan reports whether this call has rolled back a connector that was never started.
-func (r *rollback) neverRan() bool { return r.result.RolledBack != nil && !r.result.RolledBack.Started }
+// keepsFinalSavepoint reports whether this call has rolled back a connector that was never started, on an intact source.
+func (r *rollback) keepsFinalSavepoint() bool {
+	back := r.result.RolledBack
+	return back != nil && !back.Started && len(back.Truncated) == 0
+}
 
 // resumeCommand returns the command that resumes the job through its resource, or "" if no way is chosen.
 func (r *rollback) resumeCommand(ctx context.Context) string {
 	done, steps := r.result, r.s.Steps
-	fromFinal := r.neverRan() || r.Form == journal.FormOldSavepoint
+	fromFinal := r.keepsFinalSavepoint() || r.Form == journal.FormOldSavepoint
 	switch {
 	case done.Savepoint != nil:
 		at := done.Savepoint.Location
@@ -186,6 +191,8 @@ type rollback struct {
 	// or if a failed proof has forbidden saving them.
 	group    []member
 	siblings []*migration.FailbackOffsets
+	// truncated has [migration.RolledBack.Truncated] of all those migrations.
+	truncated []journal.PartitionEnd
 }
 
 func (r *rollback) waivers() []offsetmap.Acceptance { return r.s.Waivers(config.OfRollback) }
@@ -203,8 +210,32 @@ func (r *rollback) waiversOfStop() []offsetmap.Acceptance {
 	return waivers
 }
 
-// undo rolls the plan back, and saves the rollback offsets if there are any.
+// undo is undoPlan, but also fails if no method of the rollback is safe for the job.
 func (r *rollback) undo(ctx context.Context) error {
+	if err := r.undoPlan(ctx); err != nil {
+		return err
+	}
+	return truncatedError(r.result.RolledBack.Truncated)
+}
+
+// truncatedError says where the job must start after the source was truncated below its offsets. It returns nil if there is no truncation.
+// It is an error so that neither a script nor any later advice starts the job from its savepoint.
+func truncatedError(truncated []journal.PartitionEnd) error {
+	if len(truncated) == 0 {
+		return nil
+	}
+	var places []string
+	for _, p := range truncated {
+		places = append(places, fmt.Sprintf("%s at offset %s", p.TopicPartition, p.End))
+	}
+	slices.Sort(places)
+	return hint.Blockedf("the rollback is done, but the source was truncated, so the old job would skip records if it resumed where it stopped. "+
+		"Restore an earlier checkpoint, or reset its group and start it without state. It must start these partitions at these offsets or at lower ones: %s",
+		strings.Join(slices.Compact(places), ", "))
+}
+
+// undoPlan rolls the plan back, and saves the rollback offsets if there are any.
+func (r *rollback) undoPlan(ctx context.Context) error {
 	s := r.s
 	other, err := r.otherOffsets()
 	if err != nil {
@@ -217,7 +248,7 @@ func (r *rollback) undo(ctx context.Context) error {
 	if warning := history.RestoreWarning(r.plan.Body.Rows); warning != "" {
 		s.Warnf("%s", warning)
 	}
-	if back.Unverified != "" && r.Form != journal.FormOldSavepoint {
+	if back.Unverified != "" && (r.Form != journal.FormOldSavepoint || !back.Started) {
 		s.Warnf("it is unknown whether records are lost, because %s", back.Unverified)
 	}
 	// A later call would use saved offsets without a waiver, and skip the records that the proof has missed.
@@ -319,8 +350,8 @@ func (r *rollback) findOffsets(ctx context.Context, missing string) error {
 		return err
 	}
 	if r.result.Offsets == nil {
-		resume := cmp.Or(session.ResumeAtTruncation(r.result.RolledBack), "start Flink from its savepoint, and not from its group: "+session.PlannedSavepoint(r.plan))
-		return hint.Blockedf("the rollback is done, and %s: %w; %s", missing, session.ErrNeverRan, resume)
+		return hint.Blockedf("the rollback is done, and %s: %w; start Flink from its savepoint, and not from its group: %s",
+			missing, session.ErrNeverRan, session.PlannedSavepoint(r.plan))
 	}
 	s.Notef("rolled back: connector %s is STOPPED and was not deleted", r.plan.Body.Connector.Name)
 	return nil
@@ -409,7 +440,7 @@ func (r *rollback) prepareOldSavepoint(ctx context.Context) (*flinkstate.Snapsho
 	err = r.undoSiblings(ctx)
 	past := session.History(r.s.Dir)
 	err = cmp.Or(err, past.Err)
-	if err == nil && !past.Plan(r.plan.Digest).RolledBack {
+	if h := past.Plan(r.plan.Digest); err == nil && (!h.RolledBack || h.TruncatedBeforeStart) {
 		err = r.stopForOldSavepoint(ctx)
 	}
 	r.result.Offsets = nil

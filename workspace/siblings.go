@@ -81,20 +81,20 @@ func (r *rollback) undoSiblings(ctx context.Context) (err error) {
 	if r.group, err = openSiblings(r.s); err != nil {
 		return refused(err)
 	}
-	undo := func(w *Workspace) (*migration.FailbackOffsets, error) {
+	undo := func(w *Workspace) (RollbackResult, error) {
 		// Only the journal shows that a connector never ran. A plan that is missing may be lost.
 		if past := w.history(); len(past.Entries) > 0 && past.LastOfPlan == nil {
-			return nil, nil //nolint:nilnil // there are no offsets
+			return RollbackResult{}, nil
 		}
 		s, plan, err := w.planned(ctx)
 		sibling := rollback{RollbackOptions: r.RollbackOptions, s: s, plan: plan}
 		if err == nil {
-			err = sibling.undo(ctx)
+			err = sibling.undoPlan(ctx)
 		}
 		if err == nil && sibling.result.RolledBack.ResumePending {
 			s.Warnf("a request to resume connector %s may still arrive: delete the connector before you start Flink", s.Connector.Name)
 		}
-		return sibling.result.Offsets, err
+		return sibling.result, err
 	}
 	for _, m := range r.group { // if one is refused, all connectors keep copying
 		if err := r.checkSibling(ctx, m.Value); err != nil {
@@ -105,14 +105,17 @@ func (r *rollback) undoSiblings(ctx context.Context) (err error) {
 		if one.Err != nil {
 			return fmt.Errorf("do not start Flink yet: "+siblingFailed, one.Name, one.Err)
 		}
-		r.siblings = append(r.siblings, one.Value)
+		r.siblings = append(r.siblings, one.Value.Offsets)
+		if back := one.Value.RolledBack; back != nil {
+			r.truncated = append(r.truncated, back.Truncated...)
+		}
 	}
 	for i, offsets := range r.siblings {
 		if err := r.saveJobOffsets(ctx, r.group[i].Value.session(), offsets); err != nil {
 			return err
 		}
 	}
-	return nil
+	return truncatedError(r.truncated)
 }
 
 // jobOffsets returns the offsets at which the job resumes so that no sibling's target misses a record.
@@ -120,6 +123,9 @@ func (r *rollback) jobOffsets() (lowest []migration.StartingOffset) {
 	all := migration.FailbackOffsets{Siblings: r.siblings}
 	if slices.Contains(r.siblings, nil) { // that connector's target may lack any record since the cutover
 		all.ResumeAt = r.cutoverOffsets()
+	}
+	for _, p := range r.truncated {
+		all.ResumeAt = append(all.ResumeAt, migration.StartingOffset{TopicPartition: p.TopicPartition, Next: p.End})
 	}
 	for _, p := range all.Positions() {
 		lowest = append(lowest, migration.StartingOffset{TopicPartition: p.TopicPartition, Next: p.Next})
@@ -169,9 +175,9 @@ func (r *rollback) saveJobOffsets(ctx context.Context, s *session.Session, offse
 	return s.Save(statedir.Boundary, offsets)
 }
 
-// checkSibling returns the error with which the rollback of a sibling would refuse to stop its connector.
+// checkSibling returns the error with which the rollback of a sibling would be refused.
 func (r *rollback) checkSibling(ctx context.Context, w *Workspace) error {
-	if w.history().LastResume == nil {
+	if w.history().LastOfPlan == nil {
 		return nil
 	}
 	s, plan, err := w.planned(ctx)

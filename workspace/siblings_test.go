@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -18,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/flink/jobgraph"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 	"github.com/flinkmm2/flinkmm2/internal/text/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -399,6 +401,68 @@ func TestRollback_UsesTheFinalSavepointIfASiblingNeverRan(t *testing.T) {
 	options.NewSavepoint, options.Form = "", journal.FormOldSavepoint
 	if _, err := w.Rollback(t.Context(), options); err != nil {
 		t.Errorf("the old savepoint: %v", err)
+	}
+}
+
+func TestRollback_DoesNotAdviseTheSavepointIfASiblingsSourceWasTruncated(t *testing.T) {
+	t.Parallel()
+	for name, lastAct := range map[string]string{"no plan": "", "never started": journal.OpApply, "started": journal.OpFirstCopy} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := settest.Start(t)
+			second := e.SinkElsewhere("payments")
+			flink, a, b := twoSiblings(e, second)
+			s := &service{Env: e, t: t}
+			drafts, _, err := e.Set.DryRun(t.Context())
+			s.must(err)
+			e.Idle("orders")
+			final, err := flink.Stop(t.TempDir())
+			s.must(err)
+			cutOver := func(i int, lastAct string) {
+				ctx, kill := context.WithCancel(t.Context())
+				defer kill()
+				events := &setEvents{after: func(event string) {
+					if event == eventOf(drafts[i].Name, lastAct, journal.PhaseDone) {
+						kill()
+					}
+				}}
+				w := openAlone(t, drafts[i].Path, workspace.Options{Steps: []migration.Option{migration.WithObserver(events)}})
+				approval := migration.Approval{Digest: drafts[i].Value.Digest, By: "li"}
+				if _, err := w.Cutover(ctx, workspace.CutoverOptions{Approval: approval, Savepoint: final}); ctx.Err() == nil {
+					t.Fatalf("the cutover has ended before %s: %v", lastAct, err)
+				}
+			}
+			cutOver(0, journal.OpApply)
+			if lastAct != "" {
+				cutOver(1, lastAct)
+			}
+			end, err := fakekafka.ElectUncleanly(t.Context(), e.Source, s.client(e.Source), "orders", 0, 1)
+			s.must(err)
+			w, isStarted := openAlone(t, b, workspace.Options{}), lastAct == journal.OpFirstCopy
+			if isStarted {
+				_, err = w.Rollback(t.Context(), workspace.RollbackOptions{})
+				if state := connectorState(t, second, "b"); !errors.As(err, new(*offsetmap.BlockedError)) || state != connectrest.StateRunning {
+					t.Fatalf("without the waiver: %v, and b is %s; want a refusal, and RUNNING", err, state)
+				}
+			}
+			e.Edit(a, "\nflink:\n", "\naccept: [{check: rollback/lost-before-cutover, scope: orders, by: li, reason: the job starts earlier}]\nflink:\n")
+
+			methods := []workspace.RollbackOptions{{}}
+			if lastAct == journal.OpApply {
+				methods = append(methods, rollbackTo(filepath.Join(t.TempDir(), "new")))
+			}
+			for _, o := range methods {
+				_, err := w.Rollback(t.Context(), o)
+				wantText(t, fmt.Sprint(err), "the rollback is done", fmt.Sprintf("orders-0 at offset %d", end))
+			}
+			if isStarted {
+				saved, err := migration.ReadFailbackOffsets(filepath.Join(w.Dir(), "boundary.json"))
+				s.must(err)
+				if first := saved.ResumeAt[0].Next.String(); first != strconv.FormatInt(end, 10) {
+					t.Errorf("boundary.json resumes the job at offset %s, want %d", first, end)
+				}
+			}
+		})
 	}
 }
 

@@ -209,7 +209,7 @@ func (a *app) notStartedText(w io.Writer, plan *offsetmap.Plan, back *migration.
 	if back.Deleted {
 		fmt.Fprintf(w, "connector %s was deleted, because this migration had created it\n", plan.Body.Connector.Name)
 	}
-	fmt.Fprintf(w, "%s\n\n%s\n", untouchedText(len(back.Untouched), len(plan.Body.Rows)), cmp.Or(session.ResumeAtTruncation(back), resume))
+	fmt.Fprintf(w, "%s\n\n%s\n", untouchedText(len(back.Untouched), len(plan.Body.Rows)), resume)
 	a.haltedText(w, back.Halted, plan)
 }
 

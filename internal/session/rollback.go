@@ -27,19 +27,6 @@ func PlannedSavepoint(plan *offsetmap.Plan) string {
 	return strings.TrimSuffix(plan.Body.Savepoint.Location, "/_metadata")
 }
 
-// ResumeAtTruncation says where the old job must start after a rollback that has found the source truncated. Otherwise it returns "".
-func ResumeAtTruncation(back *migration.RolledBack) string {
-	if len(back.Truncated) == 0 {
-		return ""
-	}
-	var places []string
-	for _, p := range back.Truncated {
-		places = append(places, fmt.Sprintf("%s at offset %s", p.TopicPartition, p.End))
-	}
-	return "the source was truncated, so the old job's last offsets would skip records; " +
-		"use an earlier checkpoint or reset its group, so that it starts these partitions at these offsets or at lower ones: " + strings.Join(places, ", ")
-}
-
 // ReportedSavepoint returns the savepoint of a plan that has one, as the stop reported it, or "" if the journal
 // does not record that stop. If it does, the savepoint in the migration file only served for the draft.
 func (s *Session) ReportedSavepoint(plan *offsetmap.Plan) string {

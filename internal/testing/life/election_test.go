@@ -5,18 +5,22 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
@@ -76,6 +80,8 @@ func electDuringWatch(t *testing.T, o workspace.WatchOptions) {
 }
 
 // The restored job would skip the records that have replaced the lost ones.
+var refusesEpochs = kfake.Fault{Keys: []kmsg.Key{kmsg.OffsetForLeaderEpoch}, Err: kerr.TopicAuthorizationFailed, Count: -1}
+
 func TestRollback_FindsATruncationBeforeTheStart(t *testing.T) {
 	for name, c := range map[string]struct{ lost, later int }{"refilled": {2, 60}, "not refilled": {2, 0}, "only at the cutover offset": {0, 60}} {
 		t.Run(name, func(t *testing.T) {
@@ -90,6 +96,11 @@ func TestRollback_FindsATruncationBeforeTheStart(t *testing.T) {
 						if want := fmt.Sprintf("orders-0 at offset %d", truncated); err == nil || !strings.Contains(err.Error(), want) {
 							t.Fatalf("got %v, want a refusal that names %s", err, want)
 						}
+						choices, err := steps.RollbackChoices(l.ctx, steps.plan, migration.ChoicesOptions{})
+						l.must(err)
+						if lost := choices.Forms[0].Lost; lost != int64(c.lost) {
+							t.Errorf("the choices count %d lost offsets, want %d", lost, c.lost)
+						}
 						o.Acceptances = []offsetmap.Acceptance{{Check: "rollback/lost-before-cutover", Scope: "orders", By: "li", Reason: "the job starts earlier"}}
 					}
 					back, err := steps.Rollback(l.ctx, steps.plan, o)
@@ -97,8 +108,8 @@ func TestRollback_FindsATruncationBeforeTheStart(t *testing.T) {
 					if c.lost == 0 {
 						return
 					}
-					if advice := session.ResumeAtTruncation(back); !strings.HasSuffix(advice, fmt.Sprintf(": orders-0 at offset %d", truncated)) {
-						t.Errorf("got the advice %q, want offset %d", advice, truncated)
+					if len(back.Truncated) != 1 || back.Truncated[0].End.String() != strconv.FormatInt(truncated, 10) {
+						t.Errorf("got the truncations %v, want offset %d", back.Truncated, truncated)
 					}
 					if status := fmt.Sprintf("%+v", l.status().Next); strings.Contains(status, "from savepoint") {
 						t.Errorf("got the next step %s, want none from the savepoint", status)
@@ -106,10 +117,58 @@ func TestRollback_FindsATruncationBeforeTheStart(t *testing.T) {
 					if _, err := steps.Rollback(l.ctx, steps.plan, migration.RollbackOptions{}); !errors.As(err, new(*offsetmap.BlockedError)) {
 						t.Errorf("got %v from another rollback without the waiver, want a refusal", err)
 					}
+					l.must(l.run(&process{}, func(_ context.Context, w *workspace.Workspace) error { return w.Waive(o.Acceptances[0]) }))
+					for _, method := range []workspace.RollbackOptions{{}, toOldSavepoint} {
+						err := l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
+							_, err := w.Rollback(ctx, method)
+							return err
+						})
+						if text := fmt.Sprint(err); !strings.Contains(text, "the rollback is done") || !strings.HasSuffix(text, fmt.Sprintf("orders-0 at offset %d", truncated)) {
+							t.Errorf("got %v, want the offset at which the job must start", err)
+						}
+					}
+					l.source.Fault(refusesEpochs)
+					if _, err := steps.Rollback(l.ctx, steps.plan, o); !strings.Contains(fmt.Sprint(err), "rollback/unverified") {
+						t.Errorf("got %v when the source cannot be checked again, want rollback/unverified", err)
+					}
 				}, func(l *life) { l.cutoverUntil = migration.StageApplied })
 			})
 		})
 	}
+}
+
+func TestRollback_SaysThatTheSourceWasNotCheckedBeforeTheStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		live(t, cutoverSeed, func(l *life) {
+			l.truncate(l.source, firstOrders, l.cutoverOffset())
+			l.source.Fault(refusesEpochs)
+			steps := l.withJournalOnly()
+			back, err := steps.Rollback(l.ctx, steps.plan, migration.RollbackOptions{})
+			l.must(err)
+			if !strings.Contains(back.Unverified, "could not be checked for a truncation") {
+				t.Errorf("got %q, want the failed check", back.Unverified)
+			}
+		}, func(l *life) { l.cutoverUntil = migration.StageApplied })
+	})
+}
+
+func TestRollback_DoesNotJournalAnUnusedWaiverBeforeTheStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		live(t, cutoverSeed, func(l *life) {
+			l.must(l.run(&process{}, func(_ context.Context, w *workspace.Workspace) error {
+				return w.Waive(offsetmap.Acceptance{Check: "rollback/not-fenced", Scope: connector, By: "li", Reason: "in case it is needed"})
+			}))
+			l.must(l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
+				_, err := w.Rollback(ctx, workspace.RollbackOptions{})
+				for _, e := range session.History(w.Dir()).Entries {
+					if e.Act == journal.OpRollback && len(e.Accepted) > 0 {
+						t.Errorf("the journal says that the rollback has waived %v", e.Accepted)
+					}
+				}
+				return err
+			}))
+		}, func(l *life) { l.cutoverUntil = migration.StageApplied })
+	})
 }
 
 func TestCutover_FindsATruncationBetweenThePlanAndTheStart(t *testing.T) {
