@@ -286,7 +286,11 @@ func (r *reconciler) write(ctx context.Context, changes []engine.Change) error {
 	r.freeObservation()
 	r.before = stored.Offsets
 	r.written = append(r.written, changes...)
-	return r.writeOffsets(ctx, intent, want, changes)
+	if err := r.writeOffsets(ctx, intent, want, changes); err != nil {
+		return err
+	}
+	r.observer.stored, r.observer.ends = nil, nil // this write is no change to report
+	return nil
 }
 
 // stop sends a stop request.

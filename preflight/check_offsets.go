@@ -60,13 +60,13 @@ func offsetsForeign(c *Case, r *Reporter) {
 // diff compares the stored offsets with the partitions of the migration and of the earlier
 // plans. Apply and start later do the same with the sealed plan.
 func (c *Case) diff() offsetmap.Diff {
-	plan := offsetmap.Plan{Body: offsetmap.Body{Earlier: c.Question.Earlier}}
-	for tp := range c.measured {
-		plan.Body.Rows = append(plan.Body.Rows, offsetmap.Row{TopicPartition: tp})
-	}
 	stored, ok := c.stored.Get()
 	if !isKnown(c.Facts.Source) || !ok {
 		return offsetmap.Diff{} // source/unknown, offsets/unknown
+	}
+	plan := offsetmap.Plan{Body: offsetmap.Body{Earlier: c.Question.Earlier, Rows: make([]offsetmap.Row, 0, len(c.measured))}}
+	for tp := range c.measured {
+		plan.Body.Rows = append(plan.Body.Rows, offsetmap.Row{TopicPartition: tp})
 	}
 	return plan.Diff(stored.Stored)
 }

@@ -109,7 +109,11 @@ func (p Probe) openAges(ctx context.Context, f Facts) *probe.AgeReader {
 }
 
 // resumedRanges returns the offset ranges of the topics of the migration and of earlier plans.
+// Callers must not change the map.
 func (f Facts) resumedRanges() byPartition[offsetmap.Range] {
+	if len(valueOf(f.Earlier)) == 0 {
+		return f.Ranges
+	}
 	out := byPartition[offsetmap.Range]{}
 	maps.Copy(out, f.Ranges)
 	for tp, m := range valueOf(f.Earlier) {

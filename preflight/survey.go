@@ -214,8 +214,8 @@ func (p Probe) Resurvey(ctx context.Context, before Facts) Facts {
 
 // surveyedAt returns the time to which the ages of records refer.
 func (f Facts) surveyedAt() time.Time {
-	if at := f.around().at; !at.IsZero() {
-		return at
+	if s := f.Surroundings; s != nil && !s.at.IsZero() {
+		return s.at
 	}
 	return f.At
 }

@@ -145,6 +145,8 @@ func clusterOf(meta kadm.Metadata) (Cluster, error) {
 	leaders := map[int32]bool{}
 	for name, d := range meta.Topics {
 		t := Topic{Name: name, ID: offsetmap.TopicID(d.ID), Internal: d.IsInternal, Err: d.Err}
+		n := len(d.Partitions)
+		t.Replicas, t.InSync = slices.Grow(t.Replicas, n), slices.Grow(t.InSync, n)
 		for _, p := range d.Partitions.Sorted() {
 			t.Partitions = append(t.Partitions, p.Partition)
 			t.Replicas = append(t.Replicas, p.Replicas)

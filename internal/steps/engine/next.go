@@ -2,7 +2,6 @@ package engine
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/checks/checkid"
@@ -89,6 +88,7 @@ func (d *decider) addObserved(f offsetmap.Finding) {
 
 // findRows adds a finding for each partition whose offset is not as expected. more follows its description.
 func (d *decider) findRows(check string, rows []offsetmap.DiffRow, more string) {
+	d.findings = slices.Grow(d.findings, len(rows))
 	for _, r := range rows {
 		d.find(Moved, check, r.TopicPartition.String(), "%s%s", r, more)
 	}
@@ -105,7 +105,7 @@ func (d *decider) refused() bool { return len(d.findings) > 0 }
 // because drift is certain even if other facts are unknown.
 func (d *decider) refusal() *Refusal {
 	rank := []Reason{"", Unknown, Blocked, Moved}
-	r := &Refusal{}
+	r := &Refusal{Findings: make([]offsetmap.Finding, 0, len(d.findings))}
 	for _, f := range d.findings {
 		r.Findings = append(r.Findings, f.Finding)
 		if slices.Index(rank, f.reason) > slices.Index(rank, r.Reason) {
@@ -263,20 +263,22 @@ func (d *decider) checkPartitions() {
 	if !ok {
 		return
 	}
-	rest := maps.Clone(now)
+	planned := make(map[offsetmap.TopicPartition]bool, len(now))
 	for _, r := range d.plan.Body.Rows {
-		m, exists := rest[r.TopicPartition]
+		m, exists := now[r.TopicPartition]
 		if !exists {
 			d.find(Moved, checkid.SourcePartitionMissing, r.String(), "the partition no longer exists: the topic was deleted or recreated after the plan was made")
 			continue
 		}
-		delete(rest, r.TopicPartition)
+		planned[r.TopicPartition] = true
 		for _, f := range r.Recheck(m) {
 			d.addObserved(f)
 		}
 	}
-	for tp := range rest {
-		d.find(Moved, checkid.SourcePartitionAdded, tp.String(), "the partition is not in the plan: it was added later, or the topic was recreated")
+	for tp := range now {
+		if !planned[tp] {
+			d.find(Moved, checkid.SourcePartitionAdded, tp.String(), "the partition is not in the plan: it was added later, or the topic was recreated")
+		}
 	}
 }
 

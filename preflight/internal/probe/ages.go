@@ -5,12 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/base/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -106,21 +106,19 @@ func (r *AgeReader) Read(ctx context.Context, wanted Queries) Ages {
 func (r *AgeReader) since(ctx context.Context, moment int64, partitions []offsetmap.TopicPartition) FirstRecords {
 	what := "first record since " + time.UnixMilli(moment).UTC().Format(time.RFC3339)
 	failed := map[offsetmap.TopicPartition]error{}
-	listed := kafkaread.Offsets{}
+	var listed kafkaread.Offsets
 	var unmeasured *kafkaread.UnmeasuredError
 	if r.Err == nil {
 		// A search that finds nothing costs further requests, so an empty log is not searched.
-		var withRecords []offsetmap.TopicPartition
+		isEmpty := func(tp offsetmap.TopicPartition) bool { return r.Ranges[tp].Empty() }
+		var err error
+		listed, err = kafkaread.Since(ctx, r.Client, moment, collect.Without(partitions, isEmpty)...)
+		errors.As(err, &unmeasured) // its only error
 		for _, tp := range partitions {
-			if log := r.Ranges[tp]; !log.End.IsNone() && log.Start == log.End {
+			if isEmpty(tp) {
 				listed[tp] = kafkaread.Listed{Timestamp: -1}
-			} else {
-				withRecords = append(withRecords, tp)
 			}
 		}
-		found, err := kafkaread.Since(ctx, r.Client, moment, withRecords...)
-		errors.As(err, &unmeasured) // its only error
-		maps.Copy(listed, found)
 	}
 	for _, tp := range partitions {
 		if one, ok := listed[tp]; ok && one.Offset.IsNone() {
