@@ -289,7 +289,8 @@ func (r *reconciler) write(ctx context.Context, changes []engine.Change) error {
 	if err := r.writeOffsets(ctx, intent, want, changes); err != nil {
 		return err
 	}
-	r.observer.stored, r.observer.ends = nil, nil // this write is no change to report
+	// Without this, the next observation would describe every written offset as a change, which takes much memory.
+	r.observer.stored, r.observer.ends = nil, nil
 	return nil
 }
 

@@ -93,7 +93,7 @@ type RollbackResult struct {
 // If the connector never ran, there are no offsets to give to Flink, so NewSavepoint, Group and a Form
 // with offsets return an error after the rollback is done. The error wraps [ErrNoPlan] if there is no plan.
 //
-// If the source was truncated before the start, every rollback ends with an error that says where the job must start.
+// If Rollback finds that the source was truncated before the start, it ends with an error that says where the job must start.
 func (w *Workspace) Rollback(ctx context.Context, o RollbackOptions) (*RollbackResult, error) {
 	s, plan, err := w.planned(ctx)
 	r := &rollback{RollbackOptions: o, s: s, plan: plan}
